@@ -47,6 +47,9 @@ pub trait Item: Serialize + JsonSchema + Sized + 'static {
     /// True if there can be very many items, and none contains advice. They get their own, faster code for `-o json`.
     const IS_BULK: bool = false;
 
+    /// True if only an option selects these items. A command that fails early prints the kind of its usual items.
+    const NEEDS_OPTION: bool = false;
+
     /// Columns of the table for people, which has one row per item.
     const COLUMNS: Columns<Self> = &[];
 

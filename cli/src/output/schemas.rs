@@ -21,6 +21,7 @@ pub struct PublishedItem {
     pub kind: &'static str,
     /// Commands that print these items, as typed after `kr`.
     pub commands: &'static [&'static str],
+    needs_option: bool,
     items: fn(&mut SchemaGenerator) -> Schema,
     summary: fn(&mut SchemaGenerator) -> Option<Schema>,
 }
@@ -31,6 +32,7 @@ impl PublishedItem {
         Self {
             kind: T::KIND,
             commands,
+            needs_option: T::NEEDS_OPTION,
             items: SchemaGenerator::subschema_for::<T>,
             summary: T::summary_schema,
         }
@@ -175,8 +177,8 @@ pub(crate) fn field_names(command: &str) -> Vec<String> {
 
 /// Returns the kind of the document that a command prints, or `None` if it prints no document or more than one kind.
 pub(crate) fn kind_of(command: &str) -> Option<&'static str> {
-    let mut kinds =
-        inventory::iter::<PublishedItem>.into_iter().filter(|published| published.covers(command));
+    let is_usual = |published: &&PublishedItem| published.covers(command) && !published.needs_option;
+    let mut kinds = inventory::iter::<PublishedItem>.into_iter().filter(is_usual);
     let kind = kinds.next()?.kind;
     kinds.next().is_none().then_some(kind)
 }

@@ -381,7 +381,7 @@ fn production_file_starts_a_cluster_and_skipped_parts_are_named() {
     for part in ["remote.storage.enable of clicks", "__consumer_offsets", "password of user \"app\""] {
         assert!(started.status.success() && text(&started.stderr).contains(part), "{part}: {started:?}");
     }
-    assert!(user.done(&["export"]).contains("retention.ms: 86400000"));
+    assert!(user.done(&["export"]).contains("retention.ms: 1d"));
 }
 
 #[test]

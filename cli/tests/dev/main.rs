@@ -15,6 +15,7 @@ mod directories;
 mod documents;
 mod drafts;
 mod elections;
+mod environments;
 mod exporter;
 mod fault_rules;
 mod faults;

@@ -12,7 +12,7 @@ use super::{User, documents, lasting_port, words};
 fn recipe(title: &str) -> String {
     let page = documents::read("docs/admin/scripts.md");
     let section = page.split("\n## ").find(|section| section.starts_with(title)).expect("the section exists");
-    let is_command = |line: &&str| ["kr ", "export ", "envsubst "].iter().any(|word| line.starts_with(word));
+    let is_command = |line: &&str| ["kr ", "export "].iter().any(|word| line.starts_with(word));
     section.lines().map(str::trim).filter(is_command).collect::<Vec<_>>().join("\n")
 }
 
@@ -78,13 +78,17 @@ fn forwarded_port_works_with_the_address_map() {
 }
 
 #[test]
-#[ignore = "needs envsubst"]
-fn installed_envsubst_expands_variables_of_a_cluster_file() {
-    let user = user_with_file("{name: ${STAGE}.orders, partitions: ${PARTITIONS}}");
-    user.done(&words("dev up -d -n 1 --port 0"));
+fn pipeline_checks_without_a_cluster_and_applies_on_merge() {
+    let user = user_with_file("{name: '${STAGE}.orders', replication_factor: '${REPLICAS:-3}'}");
+    user.file("prod.env", "STAGE=prod\nREPLICAS=1\n");
+    let steps = recipe("A pipeline");
+    let step = |option: &str| steps.lines().find(|line| line.contains(option)).expect("the step exists");
 
-    run(&user, &recipe("Variables"));
-    assert_eq!(user.done(&words("topic list -o name")), "test.orders\n");
+    run(&user, step("--check"));
+    user.done(&words("dev up -d -n 1 --port 0 --name prod"));
+    run(&user, step("--yes"));
+
+    assert_eq!(user.done(&words("topic list -o name")), "prod.orders\n");
 }
 
 #[test]

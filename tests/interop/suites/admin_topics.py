@@ -49,7 +49,7 @@ class TopicTests:
         self.assertEqual(3, self.kr("diff", file, check=False).returncode)
         self.assertEqual(["create"], [row["action"] for row in self.items("apply", file)])
         self.settle("declared")
-        exported = lambda: "retention.ms: 86400000" in self.kr("export", "--topic", "declared").stdout.decode()
+        exported = lambda: "retention.ms: 1d" in self.kr("export", "--topic", "declared").stdout.decode()
         until("the export has the config", exported, 20)
         until("there is no drift", lambda: self.kr("diff", file, check=False).returncode == 0, 20)
 

@@ -6,6 +6,7 @@ use kr_client::admin::{Acl, AclFilter};
 use super::file::read_acls;
 use super::rules::RuleArgs;
 use crate::commands::prelude::*;
+use crate::inputs::cluster_files::EnvFileArgs;
 use crate::output::rows::acl::AclRow;
 
 declare!("acl add", selects: Cluster, needs: []);
@@ -46,6 +47,8 @@ pub struct AddArgs {
     #[arg(long, value_name = "FILE", conflicts_with_all = RULE_OPTIONS, add = Names::Paths)]
     file: Option<String>,
     #[command(flatten)]
+    variables: EnvFileArgs,
+    #[command(flatten)]
     change: ChangeArgs,
 }
 
@@ -76,8 +79,11 @@ published!(AclAddRow, "acl add");
 /// Runs `kr acl add`.
 pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     let wanted = match &args.file {
-        Some(path) => read_acls(path, context)?,
-        None => args.rules.acls()?,
+        Some(path) => read_acls(path, &args.variables, context)?,
+        None => {
+            args.variables.refuse()?;
+            args.rules.acls()?
+        }
     };
     let client = context.client_to_change().await?;
     let known = client.list_acls(&AclFilter::default()).await?;

@@ -3,6 +3,7 @@
 //! Nothing is sent unless everything that the files declare could be read, every change is possible and accepted by the
 //! cluster's validation, and the review refuses nothing.
 
+mod check;
 mod plan_file;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,13 +27,14 @@ use kr_text::size::parse_bytes;
 
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
-use crate::inputs::cluster_files::{SectionArgs, load_sections, passwords, require_complete};
+use crate::inputs::cluster_files::{EnvFileArgs, SectionArgs, load_sections, passwords, require_complete};
 
 declare!("apply", selects: Cluster, needs: [], covers: Named);
 
 const EXAMPLES: &str = "\
 Examples:
   kr apply cluster.yaml --dry-run
+  kr apply cluster.yaml --env-file prod.env --check
   kr apply clusters/prod --prune --yes
   kr apply clusters/prod --prune --plan-out plan.json
   kr apply --plan plan.json --yes
@@ -45,6 +47,11 @@ pub struct ApplyArgs {
     /// Cluster files, or folders of them; - is standard input
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    variables: EnvFileArgs,
+    /// Only validate the files, without a cluster; -o json prints the resolved topics
+    #[arg(long, conflicts_with_all = ["throttle", "plan_out", "plan", "dry_run", "yes", "unsafe"])]
+    check: bool,
     /// Also delete what the files do not list, but only inside the scope that they declare
     #[arg(long)]
     prune: bool,
@@ -58,7 +65,7 @@ pub struct ApplyArgs {
     plan_out: Option<PathBuf>,
     /// Make the changes of a saved plan and no others; fails if what it touches has changed
     #[arg(long, value_name = "FILE")]
-    #[arg(conflicts_with_all = ["files", "prune", "sections", "throttle", "plan_out"])]
+    #[arg(conflicts_with_all = ["files", "env_files", "prune", "sections", "throttle", "plan_out"])]
     plan: Option<PathBuf>,
     #[command(flatten)]
     change: ChangeArgs,
@@ -146,6 +153,9 @@ struct Planned {
 /// Runs `kr apply`: plans the changes, lets the cluster validate them, and makes them. With `--plan-out`, it does a dry run
 /// and saves the plan.
 pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if args.check {
+        return check::run(args, context);
+    }
     if let Some(path) = &args.plan_out {
         plan_file::check_replaceable(path)?;
     }
@@ -207,7 +217,8 @@ async fn add_unfinished_moves(client: &Client, planned: &mut Planned) -> Result<
 }
 
 async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, CliError> {
-    let loaded = load_sections(&args.files, |section| args.sections.contains(section), args.prune, context)?;
+    let is_selected = |section| args.sections.contains(section);
+    let loaded = load_sections(&args.files, &args.variables, is_selected, args.prune, context)?;
     let wanted = &loaded.manifest;
     let client = context.client_to_change().await?;
     let (cluster, failures) = read_to_compare(&client, wanted, args.prune).await;

@@ -30,7 +30,7 @@ use super::down::wait_until_gone;
 use super::test_data;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{cluster_directory, up_error};
-use crate::inputs::cluster_files::{NAMES_MAX, load_to_copy, passwords};
+use crate::inputs::cluster_files::{EnvFileArgs, NAMES_MAX, load_to_copy, passwords};
 use kr_os::signal::Signals;
 
 /// Cluster files of a new or running cluster.
@@ -40,6 +40,8 @@ pub struct FileArgs {
     /// writes, or load an archive of `kr copy`; may be repeated
     #[arg(long = "file", value_name = "FILE")]
     files: Vec<PathBuf>,
+    #[command(flatten)]
+    variables: EnvFileArgs,
 }
 
 /// Cluster files that were read.
@@ -56,12 +58,20 @@ pub(super) struct ClusterFiles {
 impl FileArgs {
     /// Reads the files and their passwords, so that a mistake is reported before a cluster starts.
     pub(super) fn read(&self, is_new: bool, context: &mut Context) -> Result<Option<ClusterFiles>, CliError> {
+        let (archives, files): (Vec<_>, Vec<_>) =
+            self.files.iter().cloned().partition(|path| is_archive(path));
+        if files.is_empty() {
+            self.variables.refuse()?;
+        }
         if self.files.is_empty() {
             return Ok(None);
         }
-        let (archives, files): (Vec<_>, Vec<_>) =
-            self.files.iter().cloned().partition(|path| is_archive(path));
-        let loaded = if files.is_empty() { Loaded::default() } else { load_to_copy(&files, context)? };
+
+        let loaded = if files.is_empty() {
+            Loaded::default()
+        } else {
+            load_to_copy(&files, &self.variables, context)?
+        };
         test_data::check_files(&loaded)?;
         let mut passwords = Passwords::new();
         for name in passwords::given(&loaded, context) {

@@ -28,7 +28,7 @@ pub(super) async fn compare(
             || (section == kr_ops::manifest::Section::Topics && is_selected("configs"))
     };
     let prunes = false;
-    let loaded = load_sections(paths, is_read, prunes, context)?;
+    let loaded = load_sections(paths, &args.variables, is_read, prunes, context)?;
     let client = context.client_to_change().await?;
     let (cluster, failures) = read_to_compare(&client, &loaded.manifest, prunes).await;
 

@@ -9,6 +9,7 @@ use kr_ops::diff::compared_cluster::Section;
 use kr_ops::diff::{ClusterDifference, compare_clusters};
 
 use crate::commands::prelude::*;
+use crate::inputs::cluster_files::EnvFileArgs;
 
 declare!("diff", selects: Cluster, needs: []);
 
@@ -30,6 +31,8 @@ pub struct DiffArgs {
     /// Second cluster, or more files
     #[arg(value_name = "OTHER", add = Names::AnyOf(&[Names::Contexts, Names::Paths]), add = Dash::AsTyped)]
     others: Vec<String>,
+    #[command(flatten)]
+    variables: EnvFileArgs,
     /// Only compare this part [default: everything that both clusters support]
     #[arg(long, value_parser = section_parser(), value_name = "SECTION", value_delimiter = ',')]
     section: Vec<Section>,
@@ -100,6 +103,7 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
                 .hint("to compare a file with a context, use `kr diff FILE -c CONTEXT`"));
         }
         [left, right] if !is_file(left) && !is_file(right) => {
+            args.variables.refuse()?;
             let clients = (context.client_of(left).await?, context.client_of(right).await?);
             compare_clusters(
                 (left, right),

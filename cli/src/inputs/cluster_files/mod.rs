@@ -1,5 +1,6 @@
 //! Reads the cluster files and folders of a command line, and reports their mistakes.
 
+mod env_files;
 pub mod passwords;
 
 use std::path::Path;
@@ -9,7 +10,9 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use kr_ops::apply::positions::{POSITIONS_MAX, file_error};
 use kr_ops::manifest::{FileError, Folder, Loaded, Object, Section, Source, TEXT_BYTES_MAX};
 use kr_text::count::counted;
+use kr_text::interpolation::Interpolator;
 
+pub use self::env_files::EnvFileArgs;
 use crate::config::secrets::SecretReference;
 use crate::context::Context;
 use crate::error::CliError;
@@ -44,15 +47,23 @@ impl SectionArgs {
 }
 
 /// Reads files and folders as one manifest. The path `-` is standard input. Any mistake is a usage error.
-pub fn load(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
-    let loaded = read(paths, context)?;
+pub fn load(
+    paths: &[impl AsRef<Path>],
+    variables: &EnvFileArgs,
+    context: &mut Context,
+) -> Result<Loaded, CliError> {
+    let loaded = read(paths, variables, context)?;
     print_omissions(&loaded, context);
     Ok(loaded)
 }
 
 /// Like [`load`], without Kafka's internal topics, for a local copy of a cluster.
-pub fn load_to_copy(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
-    let mut loaded = read(paths, context)?;
+pub fn load_to_copy(
+    paths: &[impl AsRef<Path>],
+    variables: &EnvFileArgs,
+    context: &mut Context,
+) -> Result<Loaded, CliError> {
+    let mut loaded = read(paths, variables, context)?;
     loaded.skip_internal_topics();
     print_omissions(&loaded, context);
     Ok(loaded)
@@ -60,7 +71,22 @@ pub fn load_to_copy(paths: &[impl AsRef<Path>], context: &mut Context) -> Result
 
 /// Reads and merges the cluster files in these files and folders. Fails if they are too large or invalid, or contain a
 /// plain password.
-fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, CliError> {
+fn read(
+    paths: &[impl AsRef<Path>],
+    variables: &EnvFileArgs,
+    context: &mut Context,
+) -> Result<Loaded, CliError> {
+    parse(paths, variables, context)?.map_err(|errors| report(errors, context))
+}
+
+/// Returns the merged content of cluster files, or else their mistakes. Fails only if the files cannot be read.
+pub fn parse(
+    paths: &[impl AsRef<Path>],
+    variables: &EnvFileArgs,
+    context: &mut Context,
+) -> Result<Result<Loaded, Vec<FileError>>, CliError> {
+    let variables = variables.read(context)?;
+
     let mut sources = Vec::new();
     let mut incomplete = Vec::new();
     let mut total_bytes = 0;
@@ -82,11 +108,11 @@ fn read(paths: &[impl AsRef<Path>], context: &mut Context) -> Result<Loaded, Cli
         }
     }
 
-    let mut loaded = kr_ops::manifest::read(sources).map_err(|errors| report(errors, context))?;
-    loaded.incomplete.extend(incomplete);
-
-    let errors = plain_password_errors(&loaded);
-    if errors.is_empty() { Ok(loaded) } else { Err(report(errors, context)) }
+    Ok(kr_ops::manifest::read_with_variables(sources, &variables).and_then(|mut loaded| {
+        loaded.incomplete.extend(incomplete);
+        let errors = password_errors(&loaded, &variables);
+        if errors.is_empty() { Ok(loaded) } else { Err(errors) }
+    }))
 }
 
 /// Returns the cluster files in a folder, or else the path itself. A folder without any is an error.
@@ -104,18 +130,30 @@ fn list_files(path: &Path) -> Result<Folder, CliError> {
     Ok(folder)
 }
 
-/// Returns an error for each user whose password is not a reference to a secret.
-fn plain_password_errors(loaded: &Loaded) -> Vec<FileError> {
+/// Returns an error for each user whose password is not a reference to a secret, or relies on `--env-file`.
+fn password_errors(loaded: &Loaded, variables: &Interpolator) -> Vec<FileError> {
     let mut errors = Vec::new();
     for (name, user) in loaded.manifest.users.iter().flatten() {
-        let is_plain =
-            user.password.as_deref().is_some_and(|password| SecretReference::parse(password).is_none());
-        if is_plain && let Some(origin) = loaded.origins.get(&Object::User(name.clone())) {
-            let error = origin.key("password").error("a password must be a reference to a secret");
+        let Some(password) = &user.password else { continue };
+        let Some(origin) = loaded.origins.get(&Object::User(name.clone())) else { continue };
+        let origin = origin.key("password");
+
+        if SecretReference::parse(password).is_none() {
+            let error = origin.error("a password must be a reference to a secret");
             errors.push(error.hint("use env:NAME, file:PATH, cmd:COMMAND or keyring:SERVICE/USER"));
+        } else if let Some(variable) = variables_of(password).find(|name| variables.is_only_in_files(name)) {
+            // The shell of a `cmd:` reference would insert nothing for it, and read another secret.
+            let error = origin.error(format!("a password cannot use {variable} from --env-file"));
+            errors.push(error.hint(format!("export {variable} in the environment")));
         }
     }
     errors
+}
+
+/// Returns the variables that the reference of a password names, as `env:NAME` or `${NAME}`.
+fn variables_of(reference: &str) -> impl Iterator<Item = &str> {
+    let starts = reference.strip_prefix("env:").into_iter().chain(reference.split("${").skip(1));
+    starts.filter_map(|start| start.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next())
 }
 
 /// Names the parts of the files that are not used.
@@ -146,18 +184,30 @@ pub fn require_complete(loaded: &Loaded, context: &mut Context) -> Result<(), Cl
 /// files must belong to one cluster. To prune, they must also have a scope.
 pub fn load_sections(
     paths: &[impl AsRef<Path>],
+    variables: &EnvFileArgs,
     is_selected: impl Fn(Section) -> bool,
     prunes: bool,
     context: &mut Context,
 ) -> Result<Loaded, CliError> {
-    let mut loaded = read(paths, context)?;
+    let mut loaded = read(paths, variables, context)?;
+    select_sections(&mut loaded, is_selected, prunes, context)?;
+    Ok(loaded)
+}
+
+/// Does the work of [`load_sections`] for files that were parsed.
+pub fn select_sections(
+    loaded: &mut Loaded,
+    is_selected: impl Fn(Section) -> bool,
+    prunes: bool,
+    context: &mut Context,
+) -> Result<(), CliError> {
     if let Some(error) = loaded.mixed_clusters() {
         return Err(file_error(error));
     }
     loaded.skip_internal_topics();
-    print_omissions(&loaded, context);
+    print_omissions(loaded, context);
 
-    keep_sections(&mut loaded, is_selected)?;
+    keep_sections(loaded, is_selected)?;
 
     let manifest = &loaded.manifest;
     if prunes && manifest.scope.included.is_empty() {
@@ -176,7 +226,7 @@ pub fn load_sections(
     if !manifest.records.is_empty() || !manifest.offsets.is_empty() {
         context.status("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
     }
-    Ok(loaded)
+    Ok(())
 }
 
 /// Removes the sections that are not selected. Fails if the files have none of the others.

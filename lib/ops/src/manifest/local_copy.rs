@@ -60,7 +60,12 @@ pub fn is_foreign_config(key: &str, value: &str) -> bool {
 
 /// Returns true if a key is neither known nor a typo of a known one. The cluster rejects a typo.
 fn is_foreign_key<'a>(key: &str, mut known: impl Iterator<Item = &'a str>) -> bool {
-    known.all(|known| strsim::osa_distance(key, known) > 1)
+    known.all(|known| !is_typo_of(key, known))
+}
+
+/// Returns true if a key differs from a known one by at most one letter, or by two swapped ones.
+pub(super) fn is_typo_of(key: &str, known: &str) -> bool {
+    strsim::osa_distance(key, known) <= 1
 }
 
 #[cfg(test)]

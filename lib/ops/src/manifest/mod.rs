@@ -3,6 +3,7 @@
 //! A [`Manifest`] holds the content of files or of a cluster. [`read()`] parses files, [`write`] prints them, and
 //! [`plan`] computes the changes that make a cluster match. Nothing here sends a request or resolves a secret.
 
+pub mod check;
 pub mod config_value;
 mod lines;
 pub mod local_copy;
@@ -17,7 +18,7 @@ pub use model::{
     GroupOffset, KIND, Manifest, Object, OffsetPosition, RecordFile, Section, Topic, User, password_variable,
 };
 pub use origin::{FileError, Origin, Source};
-pub use read::{Folder, Loaded, TEXT_BYTES_MAX, parse_assignment, read};
+pub use read::{Folder, Loaded, TEXT_BYTES_MAX, parse_assignment, read, read_with_variables};
 pub use scope::{Scope, Selector};
 
 /// JSON schema of the format.

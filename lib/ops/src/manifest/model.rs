@@ -243,6 +243,9 @@ impl Manifest {
     }
 }
 
+/// Key of a user's password. Its value has no variables.
+pub(crate) const PASSWORD_KEY: &str = "password";
+
 /// Keys of an ACL in a file that name a resource, with its type.
 pub(crate) const RESOURCE_KEYS: [(&str, ResourceType); 6] = [
     ("topic", ResourceType::Topic),

@@ -109,6 +109,11 @@ pub struct FileError {
 }
 
 impl FileError {
+    /// Returns the path of the file as the user gave it.
+    pub fn file(&self) -> &str {
+        &self.origin.source.name
+    }
+
     /// Adds advice for the user.
     #[must_use]
     pub fn hint(self, hint: impl Into<String>) -> Self {

@@ -8,10 +8,14 @@ use kr_kafka::acl::{Acl, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_maps::CollectMap;
 use kr_text::escape::escape;
+use kr_text::interpolation;
 use kr_text::yaml::{self, Layout};
 use serde_json::{Map, Value, json};
 
-use crate::manifest::model::{ENTITY_KEYS, KIND, Manifest, RESOURCE_KEYS, Section, Topic, User};
+use crate::manifest::config_value::show_value;
+use crate::manifest::model::{
+    ENTITY_KEYS, KIND, Manifest, PASSWORD_KEY, RESOURCE_KEYS, Section, Topic, User,
+};
 use crate::manifest::scope::Selector;
 
 /// Largest number that all parsers of JSON and YAML read exactly.
@@ -23,32 +27,68 @@ pub(crate) const FIRST_LINE: &str =
     "# Written by kr. The file is complete only with its last line, \"End of the cluster file\".";
 pub(crate) const LAST_LINE: &str = "# End of the cluster file";
 
+/// Form of the durations and sizes in configs and quotas.
+#[derive(Clone, Copy)]
+enum Amounts {
+    /// `14d`, where that is exact.
+    WithUnits,
+    /// `1209600000`
+    Plain,
+}
+
+impl Amounts {
+    fn value(self, key: &str, text: &str) -> Value {
+        match self {
+            Self::WithUnits => config_value(&show_value(key, text)),
+            Self::Plain => config_value(text),
+        }
+    }
+}
+
 /// Returns the text of a cluster file with these comments at its top.
 pub fn to_yaml(manifest: &Manifest, comments: &[String]) -> String {
     let comments: String = comments.iter().map(|comment| format!("# {}\n", escape(comment))).collect();
-    let sections = sections(manifest)
+    let sections = sections(manifest, Amounts::WithUnits)
         .into_iter()
-        .map(|(key, value)| yaml::to_string(&json!({ key: value }), Layout::Editable));
+        .map(|(key, value)| yaml::to_string(&json!({ key: value }), Layout::EditableWithUnits));
     format!("{FIRST_LINE}\n{comments}{}\n{LAST_LINE}\n", sections.collect::<Vec<_>>().join("\n"))
 }
 
 /// Returns the content of a cluster file as a JSON document.
 pub fn to_json(manifest: &Manifest) -> Value {
-    Value::Object(sections(manifest))
+    Value::Object(sections(manifest, Amounts::Plain))
 }
 
-fn sections(manifest: &Manifest) -> Map<String, Value> {
+fn sections(manifest: &Manifest, amounts: Amounts) -> Map<String, Value> {
     let mut scope = selectors(&manifest.scope.included);
     let excepted = selectors(&manifest.scope.excepted);
     scope.extend((!excepted.is_empty()).then(|| ("except".to_owned(), excepted.into())));
-    mapping([
+
+    let topic = |entry| topic(entry, amounts);
+    let quota = |entry| quota(entry, amounts);
+    let mut sections = mapping([
         ("kind", Some(KIND.into())),
         ("scope", (!scope.is_empty()).then(|| scope.into())),
         ("topics", manifest.topics.as_ref().map(|topics| topics.iter().map(topic).collect())),
         ("acls", manifest.acls.as_ref().map(acls)),
         ("quotas", manifest.quotas.as_ref().map(|quotas| quotas.iter().map(quota).collect())),
         ("users", manifest.users.as_ref().map(|users| users.iter().map(user).collect())),
-    ])
+    ]);
+    sections.values_mut().for_each(escape_references);
+    sections
+}
+
+/// Escapes the text that would be read as a variable.
+fn escape_references(value: &mut Value) {
+    match value {
+        Value::String(text) => *text = interpolation::escape(text),
+        Value::Array(list) => list.iter_mut().for_each(escape_references),
+        Value::Object(mapping) => {
+            let fields = mapping.iter_mut().filter(|(key, _)| *key != PASSWORD_KEY);
+            fields.for_each(|(_, field)| escape_references(field));
+        }
+        _ => {}
+    }
 }
 
 /// Returns a mapping of the values that are present.
@@ -68,9 +108,9 @@ fn selectors(all: &BTreeMap<Section, Vec<Selector>>) -> Map<String, Value> {
     all.iter().map(list).collect()
 }
 
-fn topic((name, topic): (&String, &Topic)) -> Value {
+fn topic((name, topic): (&String, &Topic), amounts: Amounts) -> Value {
     let configs = |configs: &BTreeMap<String, String>| {
-        Value::Object(configs.iter().map(|(key, text)| (key.clone(), config_value(text))).collect())
+        Value::Object(configs.iter().map(|(key, text)| (key.clone(), amounts.value(key, text))).collect())
     };
     let is_assigned = !topic.assignment.is_empty();
     let partitions = if is_assigned { None } else { topic.partitions };
@@ -124,14 +164,14 @@ fn acls(acls: &BTreeSet<Acl>) -> Value {
     entries.collect()
 }
 
-fn quota((entity, values): (&QuotaEntity, &QuotaValues)) -> Value {
+fn quota((entity, values): (&QuotaEntity, &QuotaValues), amounts: Amounts) -> Value {
     let parts = ENTITY_KEYS.iter().filter_map(|(name_key, default_key, kind)| {
         Some(match entity.0.get(*kind)? {
             Some(name) => ((*name_key).to_owned(), json!(name)),
             None => ((*default_key).to_owned(), json!(true)),
         })
     });
-    let values = values.iter().map(|(key, value)| (key.clone(), config_value(&value.to_string())));
+    let values = values.iter().map(|(key, value)| (key.clone(), amounts.value(key, &value.to_string())));
     Value::Object(parts.chain(values).collect())
 }
 

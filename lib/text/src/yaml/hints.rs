@@ -19,6 +19,8 @@ pub fn syntax_hint(text: &str, error: &YamlError) -> Option<&'static str> {
         Some(NO_BREAK_HINT)
     } else if line.starts_with("```") {
         Some("remove the lines with ```, which belong to Markdown")
+    } else if line.contains("${") && message.contains("while parsing a flow") {
+        Some("inside {...} and [...], put a value with a variable in quotes: \"${NAME}\"")
     } else if line.contains("{{") {
         Some("the file is a template; render it first")
     } else if line.contains('*') && (message.contains("alias") || message.contains("anchor")) {

@@ -24,6 +24,14 @@ pub enum Layout {
     EmbeddedFiles,
     /// For files that people edit: lists are indented, lists of scalars take one line, and only words lack quotes.
     Editable,
+    /// Like [`Self::Editable`], but amounts with a unit, such as `7d`, lack quotes too.
+    EditableWithUnits,
+}
+
+impl Layout {
+    fn is_editable(self) -> bool {
+        matches!(self, Self::Editable | Self::EditableWithUnits)
+    }
 }
 
 /// Writes a document.
@@ -67,8 +75,7 @@ impl Writer {
             if let Some(inline) = self.inline(value, indent + 2) {
                 self.text.extend([": ", inline.as_str(), "\n"]);
             } else {
-                let inner =
-                    if value.is_array() && self.layout != Layout::Editable { indent } else { indent + 2 };
+                let inner = if value.is_array() && !self.layout.is_editable() { indent } else { indent + 2 };
                 self.text.push_str(":\n");
                 self.indent(inner);
                 self.value(value, inner);
@@ -84,7 +91,7 @@ impl Writer {
             }
             Value::String(text) => Some(self.scalar(text)),
             Value::Object(mapping) => mapping.is_empty().then(|| "{}".to_owned()),
-            Value::Array(list) if list.is_empty() || self.layout == Layout::Editable => in_brackets(list),
+            Value::Array(list) if list.is_empty() || self.layout.is_editable() => in_brackets(list),
             Value::Array(_) => None,
             other => Some(other.to_string()),
         }
@@ -93,7 +100,8 @@ impl Writer {
     fn scalar(&self, text: &str) -> String {
         match self.layout {
             Layout::Output | Layout::EmbeddedFiles => scalar::quoted_if_needed(text),
-            Layout::Editable => scalar::quoted_unless_word(text, false),
+            Layout::EditableWithUnits if scalar::is_amount_with_unit(text) => text.to_owned(),
+            Layout::Editable | Layout::EditableWithUnits => scalar::quoted_unless_word(text, false),
         }
     }
 
@@ -125,7 +133,7 @@ mod tests {
     fn assert_is_read_back(text: &str) {
         let value =
             json!({"a": text, "b": [text, 1], "c": [{"d": [[text]], format!("k{text}"): {}}], text: [null]});
-        for layout in LAYOUTS {
+        for layout in LAYOUTS.into_iter().chain([Layout::EditableWithUnits]) {
             let written = to_string(&value, layout);
             assert!(!written.contains(|c| c != '\n' && is_unsafe(c)), "{written:?}");
             assert_eq!(serde_norway::from_str::<Value>(&written).unwrap(), value, "{written}");

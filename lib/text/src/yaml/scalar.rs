@@ -30,6 +30,13 @@ pub(super) fn quoted_unless_word(text: &str, is_in_brackets: bool) -> String {
     if is_word && !has_syntax(text) && !has_other_type(text) { text.to_owned() } else { double_quoted(text) }
 }
 
+/// Returns true for digits followed by letters, such as `7d` and `512MiB`, if every parser reads them as text.
+pub(super) fn is_amount_with_unit(text: &str) -> bool {
+    let unit = text.trim_start_matches(|c: char| c.is_ascii_digit());
+    let has_both = !unit.is_empty() && unit.len() < text.len();
+    has_both && unit.chars().all(|c| c.is_ascii_alphabetic()) && !has_other_type(text)
+}
+
 /// Returns a text of several lines as a literal block, unless it needs escapes or has blank space at an edge.
 pub(super) fn literal_block(text: &str, indent: usize) -> Option<String> {
     let (header, lines) = text.strip_suffix('\n').map_or(("|-", text), |lines| ("|", lines));

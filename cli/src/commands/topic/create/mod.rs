@@ -17,6 +17,7 @@ use kr_text::list::first_lines;
 
 use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
+use crate::inputs::cluster_files::EnvFileArgs;
 use crate::inputs::selection::names::TopicNames;
 use crate::output::Incomplete;
 
@@ -61,6 +62,8 @@ pub struct CreateArgs {
     #[arg(long = "file", value_name = "FILE", conflicts_with_all = ["partitions", "replication_factor", "assign", "like"])]
     #[arg(add = Names::Paths)]
     from_file: Option<String>,
+    #[command(flatten)]
+    variables: EnvFileArgs,
     /// Succeed if the topic already exists; leave it unchanged, and show the settings that differ
     #[arg(long)]
     if_not_exists: bool,
@@ -222,12 +225,13 @@ async fn wanted_topics(args: &CreateArgs, context: &mut Context) -> Result<Vec<N
         if !args.names.is_empty() {
             return Err(CliError::usage("use either topic names or --file"));
         }
-        let mut topics = topic_file::read_file(file, context)?;
+        let mut topics = topic_file::read_file(file, &args.variables, context)?;
         for topic in &mut topics {
             topic.configs.extend(own.clone());
         }
         return Ok(topics);
     }
+    args.variables.refuse()?;
     let names = args.names.read(context)?;
     let mut model = match &args.like {
         Some(name) => topic_creation::like(&context.client().await?, name).await?,

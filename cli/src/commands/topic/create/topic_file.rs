@@ -5,11 +5,15 @@ use kr_ops::topic_creation::{new_topic, nodes};
 use kr_wire::ids::NodeId;
 
 use crate::commands::prelude::*;
-use crate::inputs::cluster_files::load;
+use crate::inputs::cluster_files::{EnvFileArgs, load};
 
 /// Reads the topics of a file in its order. It may have any form that `kr apply` reads.
-pub fn read_file(path: &str, context: &mut Context) -> Result<Vec<NewTopic>, CliError> {
-    let loaded = load(&[path], context)?;
+pub fn read_file(
+    path: &str,
+    variables: &EnvFileArgs,
+    context: &mut Context,
+) -> Result<Vec<NewTopic>, CliError> {
+    let loaded = load(&[path], variables, context)?;
     let topics = loaded.manifest.topics.unwrap_or_default();
     if topics.is_empty() {
         return Err(CliError::usage(format!("{path}: the file contains no topics")));

@@ -17,6 +17,8 @@ const VALUE_BYTES: usize = 16;
 pub(super) enum Limit {
     /// Bytes that YAML aliases add.
     AliasBytes,
+    /// Bytes that default configs add to topics.
+    DefaultBytes,
     /// Keys and values.
     Values,
     /// ACLs, after lists are expanded.
@@ -34,6 +36,7 @@ impl Limit {
     fn maximum(self) -> (usize, &'static str) {
         match self {
             Self::AliasBytes => (16 << 20, "bytes from aliases"),
+            Self::DefaultBytes => (32 << 20, "bytes from defaults"),
             Self::Values => (2_000_000, "keys and values"),
             Self::Acls => (250_000, "ACLs"),
             Self::AclBytes => (32 << 20, "bytes of names in ACLs"),
@@ -46,7 +49,7 @@ impl Limit {
 /// Amounts that the files have used so far.
 #[derive(Default)]
 pub(super) struct Budget {
-    used: [usize; 6],
+    used: [usize; 7],
     /// True after a limit was exceeded. Nothing more is read then.
     pub(super) is_exceeded: bool,
 }
@@ -81,7 +84,8 @@ pub(super) fn values(value: &Value) -> usize {
     }
 }
 
-fn size(value: &Value) -> usize {
+/// Returns the approximate size of a value in memory.
+pub(super) fn size(value: &Value) -> usize {
     let content = match value {
         Value::String(text) => text.len(),
         Value::Array(list) => list.iter().map(size).sum(),

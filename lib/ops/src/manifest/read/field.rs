@@ -22,6 +22,14 @@ pub(super) struct Field<'a> {
     pub(super) origin: Origin,
 }
 
+/// Message for a key without a value.
+pub(super) const VALUE_IS_MISSING: &str = "the value is missing";
+
+/// Returns true for the key of an extension field, which holds anchors or notes, as in Compose files.
+pub(super) fn is_extension(key: &str) -> bool {
+    key.starts_with("x-")
+}
+
 fn is_same_key(written: &str, key: &str) -> bool {
     written == key || written.len() == key.len() && written.replace('-', "_") == key
 }
@@ -50,7 +58,12 @@ impl<'a> Field<'a> {
         Ok(mapping.iter().map(entry).collect())
     }
 
-    /// Checks that the value is a mapping with only these keys.
+    /// Like [`Self::entries`], without extension fields.
+    pub(super) fn settings(&self) -> Parsed<Vec<(&'a str, Self)>> {
+        Ok(self.entries()?.into_iter().filter(|(key, _)| !is_extension(key)).collect())
+    }
+
+    /// Checks that the value is a mapping with only these keys and extension fields.
     pub(super) fn allow(&self, known: &[&str]) -> Parsed<()> {
         self.allow_also(known, |_| false)
     }
@@ -58,7 +71,7 @@ impl<'a> Field<'a> {
     /// Checks that the value is a mapping whose keys are known or accepted by `is_allowed`.
     pub(super) fn allow_also(&self, known: &[&str], is_allowed: fn(&str) -> bool) -> Parsed<()> {
         let mapping = self.value.as_object().ok_or_else(|| self.expected("a mapping of keys to values"))?;
-        for key in mapping.keys() {
+        for key in mapping.keys().filter(|key| !is_extension(key)) {
             let plain = key.replace('-', "_");
             if plain != *key && mapping.contains_key(&plain) {
                 return Err(self.origin.key(key).error(format!("{plain} is given twice")));
@@ -83,9 +96,9 @@ impl<'a> Field<'a> {
 
     /// Checks that every key has a value, except these, whose entries may all be commented out.
     pub(super) fn refuse_empty_values_except(&self, optional: &[&str]) -> Parsed<()> {
-        let mut entries = self.value.as_object().into_iter().flatten();
+        let mut entries = self.value.as_object().into_iter().flatten().filter(|(key, _)| !is_extension(key));
         let empty = entries.find(|(key, value)| value.is_null() && !optional.contains(&key.as_str()));
-        empty.map_or(Ok(()), |(key, _)| Err(self.origin.key(key).error("the value is missing")))
+        empty.map_or(Ok(()), |(key, _)| Err(self.origin.key(key).error(VALUE_IS_MISSING)))
     }
 
     /// Returns the value of a key. A key without a value counts as absent.

@@ -39,6 +39,8 @@ pub struct Loaded {
     pub truncated: Vec<FileError>,
     /// Names of the Strimzi users with a certificate. Their principal is `User:CN=NAME`.
     pub certificate_users: BTreeSet<String>,
+    /// Position of each key and value in the `configs` of `defaults`.
+    pub(crate) default_configs: BTreeMap<(String, String), Origin>,
     /// Values of the label `strimzi.io/cluster`, each with its first position.
     pub(super) strimzi_clusters: BTreeMap<String, Origin>,
 }

@@ -2,12 +2,15 @@
 //!
 //! | document | reader |
 //! |---|---|
-//! | sections such as `topics:` and `acls:` | [`sections`], [`scope`], [`test_data`] |
+//! | sections such as `topics:` and `acls:` | [`sections`], [`defaults`], [`scope`], [`test_data`] |
 //! | a list of topics, or a single one | [`sections`] |
 //! | a Kubernetes resource | [`kubernetes`], [`strimzi`] |
 //! | the output of another command | [`listings`] |
+//!
+//! Only the first two can have [`variables`]. The others are written by programs, and their values are data.
 
 mod budget;
+mod defaults;
 mod field;
 mod folder;
 mod kubernetes;
@@ -20,15 +23,18 @@ mod strimzi;
 mod test_data;
 #[cfg(test)]
 mod tests;
+mod variables;
 
 use std::sync::Arc;
 
 use kr_text::document::{self, YamlError};
+use kr_text::interpolation::Interpolator;
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
 use self::budget::Limit;
 pub use self::budget::TEXT_BYTES_MAX;
+use self::defaults::TopicDefaults;
 use self::field::{Field, Parsed};
 pub use self::folder::Folder;
 use self::loaded::Collector;
@@ -39,18 +45,55 @@ use crate::manifest::origin::{FileError, Origin, Source};
 use crate::manifest::write::{FIRST_LINE, LAST_LINE};
 
 /// Keys of a document.
-const KEYS: [&str; 8] = ["kind", "scope", "topics", "acls", "quotas", "users", "records", "offsets"];
+const KEYS: [&str; 9] =
+    ["kind", "scope", "defaults", "topics", "acls", "quotas", "users", "records", "offsets"];
 
 /// Advice for a file or a section without content.
 const EMPTY_HINT: &str =
     "restore its content; if it should list nothing, write an empty list such as `topics: []`";
 
-/// Reads files as one manifest. Returns all mistakes, at most one per entry.
+/// Format of a document.
+enum DocumentFormat {
+    Sections,
+    TopicList,
+    Topic,
+    Kubernetes,
+    /// Output of another command, with its kind.
+    Listing(Option<String>),
+}
+
+impl DocumentFormat {
+    fn recognize(document: &Field<'_>) -> Parsed<Self> {
+        if document.value.is_array() {
+            return Ok(Self::TopicList);
+        }
+        if document.get("apiVersion").is_some() {
+            return Ok(Self::Kubernetes);
+        }
+        Ok(match document.optional("kind", Field::text)? {
+            None if document.get("name").is_some() => Self::Topic,
+            None if document.get("items").is_none() => Self::Sections,
+            Some(KIND) => Self::Sections,
+            kind => Self::Listing(kind.map(str::to_owned)),
+        })
+    }
+
+    fn has_variables(&self) -> bool {
+        matches!(self, Self::Sections | Self::TopicList | Self::Topic)
+    }
+}
+
+/// Like [`read_with_variables`], if no variable is set.
 pub fn read(sources: Vec<Source>) -> Result<Loaded, Vec<FileError>> {
+    read_with_variables(sources, &Interpolator::default())
+}
+
+/// Reads files as one manifest. Returns all mistakes, at most one per entry or variable.
+pub fn read_with_variables(sources: Vec<Source>, variables: &Interpolator) -> Result<Loaded, Vec<FileError>> {
     let mut collector = Collector::default();
     for source in sources.into_iter().map(with_yaml_escapes).map(Arc::new) {
         if !collector.budget.is_exceeded {
-            read_source(&mut collector, &source);
+            read_source(&mut collector, &source, variables);
         }
     }
     let Collector { mut loaded, errors, blank_sections, .. } = collector;
@@ -69,7 +112,7 @@ pub fn read(sources: Vec<Source>) -> Result<Loaded, Vec<FileError>> {
 }
 
 /// Reads all documents of a file into the collector, and notes there its errors and whether it is cut off or empty.
-fn read_source(collector: &mut Collector, source: &Arc<Source>) {
+fn read_source(collector: &mut Collector, source: &Arc<Source>, variables: &Interpolator) {
     let file = Origin::of(source, None);
     let errors_before = collector.errors.len();
     if is_truncated(&source.text) {
@@ -83,7 +126,7 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
         collector.loaded.truncated.push(error);
     }
 
-    let documents = match document::yaml_values(&source.text) {
+    let mut documents = match document::yaml_values(&source.text) {
         Ok(documents) => documents,
         Err(error) => {
             let foreign = other_tools::recognize(&file, &source.text, &[]);
@@ -99,11 +142,11 @@ fn read_source(collector: &mut Collector, source: &Arc<Source>) {
     }
 
     let blank_sections_before = collector.blank_sections.len();
-    for (index, value) in documents.iter().enumerate() {
+    for (index, value) in documents.iter_mut().enumerate() {
         if collector.budget.is_exceeded {
             return;
         }
-        let result = read_document(collector, &Field { value, origin: Origin::of(source, Some(index)) });
+        let result = read_document(collector, value, Origin::of(source, Some(index)), variables);
         collector.note_mistake(result);
         collector.loaded.manifest.scope.extend(std::mem::take(&mut collector.scope));
     }
@@ -163,27 +206,41 @@ fn with_yaml_escapes(source: Source) -> Source {
     Source::new(source.name.clone(), text + rest)
 }
 
-fn read_document(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> {
-    if document.value.is_array() {
-        collector.loaded.manifest.topics.get_or_insert_default();
-        collector.each(document, sections::topic);
+/// Replaces the variables of a document, and reads it into the collector.
+fn read_document(
+    collector: &mut Collector,
+    value: &mut Value,
+    origin: Origin,
+    variables: &Interpolator,
+) -> Parsed<()> {
+    let format = DocumentFormat::recognize(&Field { value, origin: origin.clone() })?;
+    let mistakes =
+        if format.has_variables() { variables::expand(value, &origin, variables) } else { Vec::new() };
+    // Values that still have their references would only cause further errors.
+    if !mistakes.is_empty() {
+        mistakes.into_iter().for_each(|mistake| collector.note_mistake(Err(mistake)));
         return Ok(());
     }
-    if document.get("apiVersion").is_some() {
-        return kubernetes::resource(collector, document);
-    }
-    match document.optional("kind", Field::text)? {
-        None if document.get("name").is_some() => sections::topic(collector, document),
-        None if document.get("items").is_none() => read_sections(collector, document),
-        Some(KIND) => read_sections(collector, document),
-        kind => listings::listing(collector, document, kind),
+
+    let document = &Field { value, origin };
+    let no_defaults = &TopicDefaults::default();
+    match format {
+        DocumentFormat::Sections => read_sections(collector, document),
+        DocumentFormat::TopicList => {
+            collector.loaded.manifest.topics.get_or_insert_default();
+            collector.each(document, |collector, entry| sections::topic(collector, entry, no_defaults));
+            Ok(())
+        }
+        DocumentFormat::Topic => sections::topic(collector, document, no_defaults),
+        DocumentFormat::Kubernetes => kubernetes::resource(collector, document),
+        DocumentFormat::Listing(kind) => listings::listing(collector, document, kind.as_deref()),
     }
 }
 
 /// Reads the scope and the sections of a cluster file into the collector.
 fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> {
-    // Keys that begin with `x-` hold anchors, as in Compose files.
-    document.allow_also(&KEYS, |key| key.starts_with("x-") || key == "$schema")?;
+    document.allow_also(&KEYS, |key| key == "$schema")?;
+    let defaults = TopicDefaults::read(collector, document)?;
     collector.scope = document.optional("scope", scope::scope)?.unwrap_or_default();
 
     let patterns =
@@ -199,7 +256,7 @@ fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> 
     // An empty list still declares its section.
     if let Some(list) = document.get("topics") {
         collector.loaded.manifest.topics.get_or_insert_default();
-        collector.each(&list, sections::topic);
+        collector.each(&list, |collector, entry| sections::topic(collector, entry, &defaults));
     }
     if let Some(list) = document.get("acls") {
         collector.loaded.manifest.acls.get_or_insert_default();

@@ -11,6 +11,7 @@ use kr_maps::CollectMap;
 use kr_text::size::parse_bytes;
 use serde_json::Value;
 
+use super::defaults::TopicDefaults;
 use super::field::{Field, Parsed};
 use super::loaded::Collector;
 use crate::manifest::config_value::in_kafkas_unit;
@@ -19,25 +20,33 @@ use crate::manifest::model::{ENTITY_KEYS, RESOURCE_KEYS, Topic, User};
 /// Numbers of iterations that brokers accept.
 const ITERATIONS: RangeInclusive<i32> = 4096..=16384;
 
-pub(super) fn topic(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
+pub(super) fn topic(collector: &mut Collector, entry: &Field<'_>, defaults: &TopicDefaults) -> Parsed<()> {
     let known = ["name", "partitions", "replication_factor", "configs", "assign"];
     entry.allow_also(&known, |key| key == "replicas")?;
     entry.refuse_empty_values_except(&["configs"])?;
-    let replicas = match (entry.get("replication_factor"), entry.get("replicas")) {
-        (Some(_), Some(alias)) => return Err(alias.error("replication_factor is given twice")),
-        (replicas, alias) => replicas.or(alias),
-    };
-    let topic = match (entry.get("assign"), entry.get("partitions").or(replicas.clone())) {
+
+    let count = ["partitions", "replication_factor", "replicas"].into_iter().find_map(|key| entry.get(key));
+    let topic = match (entry.get("assign"), count) {
         (Some(_), Some(count)) => return Err(count.error("assign already defines partitions and replicas")),
         (Some(assign), None) => Topic::assigned(assignment(&assign)?),
         (None, _) => Topic {
             partitions: entry.optional("partitions", partition_count)?,
-            replication_factor: replicas.as_ref().map(replica_count).transpose()?,
+            replication_factor: replication_factor(entry)?,
             ..Topic::default()
         },
     };
     let topic = Topic { configs: entry.optional("configs", configs)?, ..topic };
+
+    let topic = defaults.apply(collector, topic, entry)?;
     collector.add_topic(topic_name(&entry.require("name")?)?, topic, entry)
+}
+
+/// Reads `replication_factor`, or its alias `replicas`.
+pub(super) fn replication_factor(entry: &Field<'_>) -> Parsed<Option<i16>> {
+    match (entry.get("replication_factor"), entry.get("replicas")) {
+        (Some(_), Some(alias)) => Err(alias.error("replication_factor is given twice")),
+        (factor, alias) => factor.or(alias).as_ref().map(replica_count).transpose(),
+    }
 }
 
 pub(super) fn topic_name(field: &Field<'_>) -> Parsed<String> {
@@ -89,7 +98,7 @@ pub(super) fn configs(mapping: &Field<'_>) -> Parsed<BTreeMap<String, String>> {
         };
         Ok((key.to_owned(), in_kafkas_unit(key, &as_whole_number(key, &text).unwrap_or(text))))
     };
-    mapping.entries()?.into_iter().map(config).collect()
+    mapping.settings()?.into_iter().map(config).collect()
 }
 
 /// Converts `6.048e+08`, `5.0` and `0x10`, which templates write for whole numbers and brokers reject.
@@ -196,7 +205,7 @@ pub(super) fn quota(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> 
     // The other keys of the entry name its entity.
     let is_quota = |key: &str| key.ends_with("rate") || key.ends_with("percentage");
     let mut values = QuotaValues::new();
-    for (key, field) in entry.entries()?.into_iter().filter(|(key, _)| is_quota(key)) {
+    for (key, field) in entry.settings()?.into_iter().filter(|(key, _)| is_quota(key)) {
         let key = key.replace('-', "_");
         let is_misplaced = if is_ip { CLIENT_KEYS.contains(&key.as_str()) } else { key == IP_KEY };
         if is_misplaced {
@@ -260,7 +269,7 @@ pub(super) fn user(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
     let mut credentials = mechanisms.into_iter().map(|mechanism| (mechanism, None)).collect_map();
     match entry.get("iterations") {
         Some(each) if each.value.is_object() => {
-            for (name, count) in each.entries()? {
+            for (name, count) in each.settings()? {
                 let listed = credentials.get_mut(&mechanism(name, &count)?);
                 *listed.ok_or_else(|| count.error("the user does not have this mechanism"))? =
                     Some(count.whole(ITERATIONS)?);

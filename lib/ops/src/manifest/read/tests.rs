@@ -47,6 +47,7 @@ topics:
       min.cleanable.dirty.ratio: 1.0
       preallocate: true
       retention.ms: -1
+      segment.ms: 14d
 
 acls:
   - principal: User:*
@@ -64,7 +65,7 @@ acls:
 quotas:
   - user: billing
     client_default: true
-    producer_byte_rate: 1048576
+    producer_byte_rate: 1MiB
     request_percentage: 12.5
 
 users:

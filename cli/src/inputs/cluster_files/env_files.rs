@@ -1,0 +1,56 @@
+//! `--env-file`: the variables of cluster files. They fill references in these files, and configure nothing else.
+
+use clap::Args;
+use kr_maps::CollectMap;
+use kr_text::interpolation::Interpolator;
+use kr_text::list::first_few;
+use kr_text::shell;
+
+use super::NAMES_MAX;
+use crate::context::Context;
+use crate::declaration::Names;
+use crate::error::CliError;
+use crate::inputs::files::read_text;
+
+/// Option of the commands that read cluster files.
+#[derive(Clone, Debug, Default, Args)]
+pub struct EnvFileArgs {
+    /// Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
+    #[arg(long = "env-file", value_name = "FILE", add = Names::Paths)]
+    env_files: Vec<String>,
+}
+
+impl EnvFileArgs {
+    /// Returns the variables of the environment and the files.
+    pub(super) fn read(&self, context: &mut Context) -> Result<Interpolator, CliError> {
+        let environment = context.environment.variables();
+        let mut variables = Interpolator::new(
+            environment.map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map(),
+        );
+        for path in &self.env_files {
+            let text = read_text(path, context)?;
+            variables.add_env_file(path, &text).map_err(|why| CliError::usage(format!("{path}: {why}")))?;
+        }
+
+        // A variable that is left over in a shell may belong to another cluster.
+        let overridden: Vec<String> = variables.overridden().map(str::to_owned).collect();
+        if !overridden.is_empty() {
+            let names = first_few(&overridden, NAMES_MAX);
+            context.warning(format!("the environment overrides {names} from --env-file"));
+        }
+        Ok(variables)
+    }
+
+    /// Fails if the option is given. Call this if the command reads no cluster file.
+    pub fn refuse(&self) -> Result<(), CliError> {
+        if self.env_files.is_empty() {
+            return Ok(());
+        }
+        Err(CliError::usage("--env-file applies only to cluster files, but none is specified"))
+    }
+
+    /// Returns the options for a suggested command that reads the same files.
+    pub fn options(&self) -> impl Iterator<Item = String> {
+        self.env_files.iter().map(|path| shell::option("--env-file", path))
+    }
+}

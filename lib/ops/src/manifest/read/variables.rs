@@ -1,0 +1,110 @@
+//! Replaces the variables in a parsed document, so that a value can never add YAML.
+//!
+//! Keys, extension fields and passwords stay as they are written. A saved plan and the journal keep a password's
+//! reference, so no variable may put a secret there.
+
+use kr_kafka::secrets::is_secret_name;
+use kr_text::interpolation::{Interpolated, Interpolator, MissingVariable};
+use serde_json::Value;
+
+use super::budget::MISTAKES_MAX;
+use super::field::{Parsed, VALUE_IS_MISSING, is_extension};
+use crate::manifest::model::PASSWORD_KEY;
+use crate::manifest::origin::{FileError, Origin, Step};
+
+/// Part of a document, by the variables that it allows.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Part {
+    Ordinary,
+    /// The scope, where an empty variable would change what `--prune` deletes.
+    Scope,
+    /// A config whose name indicates a secret.
+    SecretConfig,
+}
+
+/// Replaces the variables in all values of a document. Returns the mistakes.
+pub(super) fn expand(document: &mut Value, origin: &Origin, variables: &Interpolator) -> Vec<FileError> {
+    let mut expansion = Expansion { variables, errors: Vec::new() };
+    expansion.value(document, origin, Part::Ordinary);
+    expansion.errors
+}
+
+struct Expansion<'a> {
+    variables: &'a Interpolator,
+    errors: Vec<FileError>,
+}
+
+impl Expansion<'_> {
+    fn value(&mut self, value: &mut Value, origin: &Origin, part: Part) {
+        match value {
+            Value::String(text) if text.contains("${") && self.errors.len() < MISTAKES_MAX => {
+                match self.text(text, origin, part) {
+                    Ok(expanded) => *text = expanded,
+                    Err(error) => self.errors.push(error),
+                }
+            }
+            Value::Array(list) => {
+                for (index, element) in list.iter_mut().enumerate() {
+                    self.value(element, &origin.step(Step::Index(index)), part);
+                }
+            }
+            Value::Object(mapping) => {
+                for (key, field) in mapping.iter_mut().filter(|(key, _)| !is_literal(key)) {
+                    self.value(field, &origin.key(key), part_of(key, part));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn text(&self, template: &str, origin: &Origin, part: Part) -> Parsed<String> {
+        let Interpolated { text, missing, empty, has_references } =
+            self.variables.interpolate(template).map_err(|why| origin.error(why))?;
+        if part == Part::SecretConfig && has_references {
+            let error = origin.error("a secret config cannot use variables");
+            return Err(error.hint("its value would appear in the output and in saved plans"));
+        }
+        if let Some(missing) = missing {
+            return Err(missing_error(&missing, origin));
+        }
+
+        match empty {
+            Some(name) if text.trim().is_empty() => Err(empty_error(&name, origin)),
+            Some(name) if part == Part::Scope => {
+                let message = format!("variable {name} is empty, which would change what --prune deletes");
+                Err(origin.error(message).hint("set it, or put the whole pattern into one variable"))
+            }
+            _ => Ok(text),
+        }
+    }
+}
+
+fn is_literal(key: &str) -> bool {
+    is_extension(key) || key == PASSWORD_KEY || key == "$schema"
+}
+
+fn part_of(key: &str, parent: Part) -> Part {
+    let is_config = key.contains('.');
+    match parent {
+        Part::Ordinary if key == "scope" => Part::Scope,
+        Part::Ordinary if is_config && is_secret_name(key) => Part::SecretConfig,
+        _ => parent,
+    }
+}
+
+fn missing_error(missing: &MissingVariable, origin: &Origin) -> FileError {
+    match missing {
+        MissingVariable::Unset(name) => origin.error(format!("variable {name} is not set")).hint(format!(
+            "set it in the environment or with --env-file, or write ${{{name}:-DEFAULT}}; for plain text, write $${{{name}}}"
+        )),
+        MissingVariable::Empty(name) => empty_error(name, origin),
+        MissingVariable::Unresolved { name, position } => origin
+            .error(format!("the value of {name} at {position} refers to a variable that is not set"))
+            .hint("set that variable; to keep a $ as text, put the value in single quotes"),
+    }
+}
+
+fn empty_error(name: &str, origin: &Origin) -> FileError {
+    let error = origin.error(format!("{VALUE_IS_MISSING}, because variable {name} is empty"));
+    error.hint(format!("set it, or write ${{{name}:-DEFAULT}}"))
+}
