@@ -101,7 +101,7 @@ fn is_content(operand: &Operand) -> bool {
 }
 
 /// Returns the decisive result if a part has it, and the opposite if all parts have that.
-fn first_with(results: impl Iterator<Item = Option<bool>>, decisive: bool) -> Option<bool> {
+pub(super) fn first_with(results: impl Iterator<Item = Option<bool>>, decisive: bool) -> Option<bool> {
     let mut combined = Some(!decisive);
     for result in results {
         match result {
@@ -185,7 +185,7 @@ pub(super) struct Subject<'a> {
 
 /// Value of an operand for a record.
 #[derive(Clone, Debug)]
-enum Found<'a> {
+pub(super) enum Found<'a> {
     Null,
     Bool(bool),
     Integer(i64),
@@ -285,10 +285,7 @@ impl Subject<'_> {
     fn find<'b>(&'b self, operand: &'b Operand) -> Found<'b> {
         let record = self.record;
         match operand {
-            Operand::Constant(Constant::Null) => Found::Null,
-            Operand::Constant(Constant::Bool(value)) => Found::Bool(*value),
-            Operand::Constant(Constant::Number(value)) => Found::Number(value),
-            Operand::Constant(Constant::Text(text)) => Found::Bytes(Cow::Borrowed(text.as_bytes())),
+            Operand::Constant(constant) => Found::of_constant(constant),
             Operand::Topic => Found::Bytes(Cow::Borrowed(record.topic.as_bytes())),
             Operand::Partition => Found::Integer(record.partition.0.into()),
             Operand::Offset => Found::Integer(record.offset.0),
@@ -324,12 +321,21 @@ impl<'a> Found<'a> {
         bytes.map_or(Self::Null, |bytes| Self::Bytes(Cow::Borrowed(bytes)))
     }
 
+    pub(super) fn of_constant(constant: &'a Constant) -> Self {
+        match constant {
+            Constant::Null => Self::Null,
+            Constant::Bool(value) => Self::Bool(*value),
+            Constant::Number(value) => Self::Number(value),
+            Constant::Text(text) | Constant::Quantity(text) => Self::Bytes(Cow::Borrowed(text.as_bytes())),
+        }
+    }
+
     fn of_header(name: &[u8], value: Option<&'a [u8]>) -> Self {
         value.map_or(Self::Null, |value| Self::Bytes(crate::headers::decoded(name, value)))
     }
 
     /// Converts a JSON value. Objects and arrays become their text without blanks.
-    fn of_json(json: &'a str) -> Option<Self> {
+    pub(super) fn of_json(json: &'a str) -> Option<Self> {
         let owned = |text: String| Self::Bytes(Cow::Owned(text.into_bytes()));
         Some(match json.as_bytes() {
             b"null" => Self::Null,
@@ -342,11 +348,11 @@ impl<'a> Found<'a> {
         })
     }
 
-    fn passes(&self, test: &TextTest) -> bool {
+    pub(super) fn passes(&self, test: &TextTest) -> bool {
         !matches!(self, Self::Null) && test.matches(&self.text())
     }
 
-    fn is_true(&self) -> bool {
+    pub(super) fn is_true(&self) -> bool {
         match self {
             Self::Null | Self::Bool(false) => false,
             Self::Bytes(bytes) => !bytes.is_empty(),
@@ -375,7 +381,7 @@ impl<'a> Found<'a> {
     }
 }
 
-fn compare(left: &Found<'_>, comparison: Comparison, right: &Found<'_>, has_times: bool) -> bool {
+pub(super) fn compare(left: &Found<'_>, comparison: Comparison, right: &Found<'_>, has_times: bool) -> bool {
     match comparison {
         Comparison::Contains => {
             holds_in(left, right, |text, part| memchr::memmem::find(text, part).is_some())

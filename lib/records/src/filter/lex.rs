@@ -33,6 +33,8 @@ pub enum Lexeme {
     Text(String),
     /// Number as written.
     Number(String),
+    /// Digits with a unit, such as `7d`.
+    Quantity(String),
     /// Operator or bracket.
     Sign(&'static str),
     /// End of the expression.
@@ -44,7 +46,7 @@ impl fmt::Display for Lexeme {
         match self {
             Self::Word(word) => write!(f, "`{word}`"),
             Self::Text(text) => write!(f, "\"{text}\""),
-            Self::Number(number) => write!(f, "{number}"),
+            Self::Number(number) | Self::Quantity(number) => write!(f, "{number}"),
             Self::Sign(sign) => write!(f, "`{sign}`"),
             Self::End => f.write_str("the end"),
         }
@@ -67,8 +69,8 @@ pub fn lex(text: &str) -> Result<Vec<(usize, Lexeme)>, SyntaxError> {
 
         let (lexeme, length) = match first {
             '"' | '\'' => quoted(trimmed, first, column)?,
-            '0'..='9' => number(trimmed, column)?,
-            '-' if trimmed[1..].starts_with(|c: char| c.is_ascii_digit()) => number(trimmed, column)?,
+            '0'..='9' => number(trimmed),
+            '-' if trimmed[1..].starts_with(|c: char| c.is_ascii_digit()) => number(trimmed),
             c if c.is_alphabetic() || matches!(c, '_' | '@' | '$') => {
                 let end =
                     trimmed.find(|c: char| !(c.is_alphanumeric() || matches!(c, '_' | '-' | '@' | '$')));
@@ -123,16 +125,15 @@ fn invisible_character(text: &str) -> Option<char> {
         .filter(|character| kr_text::escape::is_unsafe(*character))
 }
 
-fn number(text: &str, column: usize) -> Result<(Lexeme, usize), SyntaxError> {
+fn number(text: &str) -> (Lexeme, usize) {
     let is_part = |(at, c): (usize, char)| {
         c.is_ascii_alphanumeric()
             || c == '.'
             || (matches!(c, '+' | '-') && (at == 0 || text[..at].ends_with(['e', 'E'])))
     };
     let end = text.char_indices().find(|found| !is_part(*found)).map_or(text.len(), |(at, _)| at);
-    let wrong =
-        |_| SyntaxError::at(column, format!("`{}` is not a number; put text in quotes", &text[..end]));
-    text[..end].parse::<f64>().map(|_| (Lexeme::Number(text[..end].to_owned()), end)).map_err(wrong)
+    let digits = text[..end].to_owned();
+    (if digits.parse::<f64>().is_ok() { Lexeme::Number(digits) } else { Lexeme::Quantity(digits) }, end)
 }
 
 #[cfg(test)]
@@ -158,11 +159,9 @@ mod tests {
 
     #[test]
     fn errors_name_their_column() {
-        for (text, message) in [
-            ("key == 'a", "column 8: closing quote is missing"),
-            ("key ; 1", "column 5: unexpected `;`"),
-            ("offset > 1x", "column 10: `1x` is not a number; put text in quotes"),
-        ] {
+        for (text, message) in
+            [("key == 'a", "column 8: closing quote is missing"), ("key ; 1", "column 5: unexpected `;`")]
+        {
             assert_eq!(lex(text).unwrap_err().to_string(), message);
         }
     }

@@ -13,10 +13,13 @@
 //! `and`, `or`, `not` and a single `=` are accepted as well. A missing value is null. Values that cannot be compared do
 //! not match. Text with a number is compared to numbers by its exact value.
 //!
+//! Lists use the same language with other names: see [`FieldFilter`].
+//!
 //! [`parse`] creates a syntax tree, and [`eval`] evaluates it for records. Cheap conditions are tested first,
 //! regardless of their order, so that JSON is parsed only for records that meet the others.
 
 mod eval;
+mod fields;
 mod lex;
 mod matches;
 mod missing_paths;
@@ -29,6 +32,7 @@ mod text;
 mod typed_json;
 
 pub use eval::Filter;
+pub use fields::{Field, FieldFilter, Unit};
 pub use matches::{FilterMatch, MatchPlace};
 pub use missing_paths::MissingPaths;
 pub use parse::Step;

@@ -83,6 +83,8 @@ pub enum Constant {
     Text(String),
     /// Number as written.
     Number(String),
+    /// Digits with a unit, such as `7d`. Only a condition on fields has them.
+    Quantity(String),
     /// True or false.
     Bool(bool),
     /// JSON null.
@@ -100,9 +102,23 @@ pub enum Step {
     Each,
 }
 
-/// Parses an expression. Relative times refer to `now`.
+/// Meaning of the names in an expression.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Vocabulary {
+    /// Parts of a record.
+    Record,
+    /// Fields of a JSON object. They become paths into the value.
+    Fields,
+}
+
+/// Parses an expression about a record. Relative times refer to `now`.
 pub fn parse(text: &str, now: Timestamp) -> Result<Expr, SyntaxError> {
-    let mut parser = Parser { lexemes: lex(text)?, at: 0, now, depth: 0 };
+    parse_with(Vocabulary::Record, text, now)
+}
+
+/// Like [`parse`], for any kind of names.
+pub fn parse_with(vocabulary: Vocabulary, text: &str, now: Timestamp) -> Result<Expr, SyntaxError> {
+    let mut parser = Parser { vocabulary, lexemes: lex(text)?, at: 0, now, depth: 0 };
     let expr = parser.any()?;
     match parser.peek() {
         Lexeme::End => Ok(expr),
@@ -114,6 +130,7 @@ pub fn parse(text: &str, now: Timestamp) -> Result<Expr, SyntaxError> {
 const DEPTH: usize = 100;
 
 struct Parser {
+    vocabulary: Vocabulary,
     lexemes: Vec<(usize, Lexeme)>,
     at: usize,
     now: Timestamp,
@@ -209,6 +226,11 @@ impl Parser {
         let Operator::Compare(comparison) = operator else { return Ok(Expr::Holds(left)) };
         let column = self.lexemes[self.at].0;
         let right = self.operand()?;
+        if self.vocabulary == Vocabulary::Fields {
+            // The field decides if a text is a time.
+            return Ok(Expr::Compare(left, comparison, right));
+        }
+
         let is_field = matches!(left, Operand::KeyPath(_) | Operand::ValuePath(_) | Operand::Header(_));
         let is_ordering = matches!(
             comparison,
@@ -282,6 +304,12 @@ impl Parser {
         let word = match self.take() {
             Lexeme::Text(text) => return Ok(Operand::Constant(Constant::Text(text))),
             Lexeme::Number(number) => return Ok(Operand::Constant(Constant::Number(number))),
+            Lexeme::Quantity(text) if self.vocabulary == Vocabulary::Fields => {
+                return Ok(Operand::Constant(Constant::Quantity(text)));
+            }
+            Lexeme::Quantity(text) => {
+                return Err(SyntaxError::at(column, format!("`{text}` is not a number; put text in quotes")));
+            }
             Lexeme::Word(word) => word,
             other => {
                 return Err(SyntaxError::at(column, format!("expected a value, found {other}")));
@@ -293,6 +321,9 @@ impl Parser {
             "true" => constant(Constant::Bool(true)),
             "false" => constant(Constant::Bool(false)),
             "null" => constant(Constant::Null),
+            _ if self.vocabulary == Vocabulary::Fields => {
+                Ok(Operand::ValuePath([vec![Step::Field(word)], self.steps()?].concat()))
+            }
             "topic" => Ok(Operand::Topic),
             "partition" => Ok(Operand::Partition),
             "offset" => Ok(Operand::Offset),
@@ -408,6 +439,7 @@ mod tests {
             ("key ==", "column 7: expected a value, found the end"),
             ("amount > 10", "column 1: unknown name `amount`"),
             ("key == 'a' value", "column 12: unexpected `value`"),
+            ("offset > 1x", "column 10: `1x` is not a number; put text in quotes"),
             ("(key == 'a'", "column 12: expected `)`, found the end"),
             ("header(x) == 1", "column 8: expected a header name in quotes, found `x`"),
             ("value.a[b]", "column 9: expected an index, * or a name in quotes, found `b`"),
