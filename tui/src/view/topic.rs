@@ -19,8 +19,8 @@ use kr_monitor::snapshot::unrecorded::EffectiveConfig;
 use kr_monitor::snapshot::{GroupOffset, UnknownReason};
 use kr_monitor::state::health::Health;
 use kr_monitor::state::topic_summary::TopicEntry;
+use kr_ops::manifest::config_value::show_value;
 use kr_text::list::remainder;
-use kr_text::size::human_bytes;
 use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
@@ -340,21 +340,13 @@ pub fn config_table<'a>(theme: Theme, configs: impl Iterator<Item = &'a Effectiv
     DataTable::new(theme, headings, configs.map(row).collect())
 }
 
-/// Formats the value of a config. Large durations and sizes get a readable form as well.
+/// Formats the value of a config, with its unit.
 pub fn config_value(config: &EffectiveConfig) -> String {
-    let Some(value) = config.value.as_deref() else { return "(hidden or not set)".to_owned() };
-    // The largest number stands for no limit.
-    let number = value.parse::<u64>().ok().filter(|number| (1_000..i64::MAX as u64).contains(number));
-    match (number, config.name.rsplit('.').next()) {
-        (Some(millis), Some("ms")) if millis.is_multiple_of(1_000) => {
-            let units = [("d", 86_400_000), ("h", 3_600_000), ("m", 60_000)];
-            let (unit, size) =
-                units.into_iter().find(|(_, size)| millis.is_multiple_of(*size)).unwrap_or(("s", 1_000));
-            format!("{value} ({}{unit})", millis / size)
-        }
-        (Some(bytes), Some("bytes")) => format!("{value} ({})", human_bytes(bytes)),
-        _ => value.to_owned(),
-    }
+    config
+        .value
+        .as_deref()
+        .map_or("(hidden or not set)".into(), |value| show_value(&config.name, value))
+        .into_owned()
 }
 
 fn partition_table(model: &Model, topic: &TopicEntry, width: u16) -> Vec<Line<'static>> {

@@ -203,7 +203,7 @@ fn topic_page_shows_rates_groups_and_configs() {
             .expect("Bytes/s 586 KiB")
             .expect("records 9,412,871");
         assert!(line_with(&robot, "billing").starts_with("billing Stable 1 3,000"), "{}", robot.text());
-        robot.expect("3600000 (1h)").expect("cleanup.policy").press("enter").expect("Partitions: 12");
+        robot.expect("1h").expect("cleanup.policy").press("enter").expect("Partitions: 12");
     }
 }
 
@@ -280,7 +280,7 @@ fn config_is_chosen_by_a_part_of_its_name_and_set_or_removed() {
     };
     let set = "kr topic config set --dry-run orders retention.ms=7d";
     assert_eq!(
-        line(|robot| _ = robot.write("ret").press("enter").expect("3600000 (1h), source: topic").write("7d")),
+        line(|robot| _ = robot.write("ret").press("enter").expect("1h, source: topic").write("7d")),
         set
     );
     assert_eq!(line(|robot| _ = robot.write("retention.ms=7d")), set);
