@@ -98,6 +98,7 @@ module completions {
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
+    --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
     --port: string            # Port of the first broker; the others follow, and controllers add 10000; 0 selects free ports, as --snapshot does [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
@@ -219,6 +220,7 @@ module completions {
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
+    --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
     --user: string            # Give the command the credentials of this user [default: admin]
     --chaos                   # Inject random faults that a correct application survives, and print their seed and schedule
     --seed: string            # Repeat the schedule of this seed [default: random]
@@ -315,6 +317,7 @@ module completions {
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
     --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
+    --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
     --port: string            # Port of the first broker, which the others follow, or a list with the port of each broker [default: the port in the property `listeners`, or free ports]
     --broker-property: string # Like --set, but skip an unknown property with a warning, as Apache Kafka does; may be repeated
     --fresh                   # Start a new cluster even inside `kr dev run`
@@ -466,6 +469,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -720,6 +724,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -983,6 +988,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --command-config: path    # File of Kafka client properties, with the names of Java or librdkafka
     --property(-X): string    # Set a Kafka client property, or one of Kafka's console producer or consumer; may be repeated
@@ -1787,6 +1793,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -2266,8 +2273,9 @@ module completions {
 
   # List topics
   export extern "kr topic list" [
-    --regex                   # Treat NAME as a regular expression that matches whole names
-    --prefix                  # Treat NAME as a name prefix
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --include-internal        # Include Kafka's internal topics
     --size                    # Also show the size on disk, of the leaders and of all replicas
     --count                   # Also show the number of offsets, an upper limit for the number of records
@@ -2283,6 +2291,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -2302,7 +2311,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
-    name?: string             # Only show the topic with this name
+    ...names: string          # Only show these topics; `-` reads them from standard input
   ]
 
   def "nu-complete kr topic create unsafe" [] {
@@ -2322,7 +2331,8 @@ module completions {
     --assign: string          # Brokers of each partition, preferred leader first, such as 1:2:3,2:3:1
     --like: string            # Copy partitions, replicas and configs of this topic, unless other options set them
     --file: string            # Read topics from a YAML or JSON file: a list of name, partitions, replication_factor, configs, assign; a cluster file; or the output of `kr topic describe`
-    --if-not-exists           # Succeed if the topic already exists, even with other settings
+    --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
+    --if-not-exists           # Succeed if the topic already exists; leave it unchanged, and show the settings that differ
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr topic create unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -2363,8 +2373,8 @@ module completions {
   # Show partitions, offsets and configs of topics
   export extern "kr topic describe" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --id: string              # Describe the topic with this id; may be repeated
     --section: string@"nu-complete kr topic describe sections" # Parts to show, separated by commas [default: summary,configs,partitions]
     --all-configs             # Include defaults and inherited configs
@@ -2405,6 +2415,9 @@ module completions {
 
   # Show why a topic is large or uneven
   export extern "kr topic analyze" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Only these partitions, such as 0,2,4-7
     --limit(-n): string       # Sample the newest N offsets, and older ones if most have no record [default: 100000, and at most 256 MiB]
     --all                     # Read all records instead of a sample
@@ -2435,7 +2448,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
-    topic: string             # Topic
+    ...names: string          # Topic names; `-` reads them from standard input
   ]
 
   def "nu-complete kr topic delete unsafe" [] {
@@ -2449,8 +2462,8 @@ module completions {
   # Delete topics with all their records
   export extern "kr topic delete" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --id: string              # Delete the topic with this id; may be repeated
     --if-exists               # Succeed if a topic does not exist
     --include-internal        # Allow Kafka's internal topics
@@ -2491,8 +2504,11 @@ module completions {
     [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
   }
 
-  # Add partitions to a topic
+  # Add partitions to topics
   export extern "kr topic add-partitions" [
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --add: string             # Add this number of partitions, instead of naming the total
     --assign: string          # Brokers of each new partition, preferred leader first, such as 1:2:3,2:3:1
     --dry-run                 # Show what would change, without changing anything
@@ -2521,8 +2537,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
-    topic: string             # Name of the topic
-    count?: string            # New total number of partitions
+    ...given: string          # Topics, then their new total number of partitions; `-` reads topics from standard input
   ]
 
   def "nu-complete kr topic set-rf by" [] {
@@ -2539,7 +2554,9 @@ module completions {
 
   # Change the replication factor of topics
   export extern "kr topic set-rf" [
-    --topic(-t): string       # Another topic; may be repeated
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr topic set-rf by" # Balance the number of replicas per broker, or their bytes
     --throttle: string        # Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
@@ -2569,8 +2586,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
-    topic: string             # Name of the topic; add more with -t
-    replicas: string          # New number of replicas per partition
+    ...given: string          # Topics, then the new number of replicas per partition; `-` reads topics from standard input
   ]
 
   # Get, set and compare topic configs
@@ -2602,8 +2618,8 @@ module completions {
   # Show configs, the source of each value, and its default
   export extern "kr topic config get" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --all                     # Include defaults and inherited values
     --key(-k): string         # Only show this key, even if it has its default value; may be repeated
     --output(-o): string@"nu-complete kr topic config get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -2644,9 +2660,9 @@ module completions {
   # Set configs: TOPIC.. KEY=VALUE..
   export extern "kr topic config set" [
     --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --topic(-t): string       # Another topic; may be repeated
-    --regex                   # Treat topics as regular expressions that match whole names
-    --prefix                  # Treat topics as name prefixes
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr topic config set unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -2686,9 +2702,9 @@ module completions {
 
   # Remove overrides, so that the default applies again: TOPIC KEY..
   export extern "kr topic config unset" [
-    --topic(-t): string       # Another topic; may be repeated
-    --regex                   # Treat topics as regular expressions that match whole names
-    --prefix                  # Treat topics as name prefixes
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr topic config unset unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -2730,9 +2746,9 @@ module completions {
   # Add items to list configs: TOPIC.. KEY=ITEM,..
   export extern "kr topic config append" [
     --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --topic(-t): string       # Another topic; may be repeated
-    --regex                   # Treat topics as regular expressions that match whole names
-    --prefix                  # Treat topics as name prefixes
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr topic config append unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -2773,9 +2789,9 @@ module completions {
   # Remove items from list configs: TOPIC.. KEY=ITEM,..
   export extern "kr topic config subtract" [
     --file: string            # Read more KEY=VALUE lines from a properties file; `-` is standard input
-    --topic(-t): string       # Another topic; may be repeated
-    --regex                   # Treat topics as regular expressions that match whole names
-    --prefix                  # Treat topics as name prefixes
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr topic config subtract unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -2850,8 +2866,8 @@ module completions {
   # Delete the oldest records of partitions
   export extern "kr topic trim" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Delete all records before this position: an offset, a time (date, RFC 3339, -7d, @UNIX), or end for all records
     --partition(-p): string   # Only trim these partitions, such as 0,2,4-7
     --file: string            # Read partitions and offsets from a JSON file of kafka-delete-records
@@ -2892,13 +2908,14 @@ module completions {
   # Show the groups that read topics, with their lag
   export extern "kr topic groups" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --output(-o): string@"nu-complete kr topic groups output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -2928,8 +2945,8 @@ module completions {
   # Show the active idempotent and transactional producers of topics
   export extern "kr topic producers" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Only show these partitions, such as 0,2,4-7
     --broker: string          # Ask this broker instead of the partition leaders
     --output(-o): string@"nu-complete kr topic producers output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
@@ -2937,6 +2954,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -2966,6 +2984,8 @@ module completions {
   # List topics, or describe the named ones
   export extern "kr topic get" [
     --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --output(-o): string@"nu-complete kr topic get output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3042,13 +3062,14 @@ module completions {
     --topic(-t): string       # Same as TOPIC
     --key(-k): string         # Key for records without one
     --key-delim(-K): string   # Text between key and value in each line, such as :
+    --key-field: string       # Take the key from this field of each JSON value, such as customer.id
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
     --partitioner: string@"nu-complete kr topic produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
-    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
+    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them; keys and values may also be plain JSON
     --format(-f): string      # Format of the input; --help lists its tokens
     --ignore: string@"nu-complete kr topic produce ignore" # Ignore these fields of the input
     --binary                  # Write the input byte for byte: keep CR, byte-order marks, UTF-16 and the lines of JSON, and apply no stored schema
@@ -3125,7 +3146,8 @@ module completions {
   # Same as `kr consume`
   export extern "kr topic consume" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
@@ -3191,7 +3213,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topics to read
+    ...names: string          # Topics to read; a pattern matches those that exist at the start
   ]
 
   # List consumer groups, show lag, reset offsets
@@ -3222,18 +3244,19 @@ module completions {
 
   # List groups
   export extern "kr group list" [
-    --regex                   # Treat PATTERN as a regular expression that matches whole names
-    --prefix                  # Treat PATTERN as a name prefix
+    --regex                   # Treat PATTERN as a regular expression that matches whole names; without a group, the names in --topic
+    --prefix                  # Treat PATTERN as a name prefix; without a group, the names in --topic
     --state: string           # Only show groups in these states: Stable, Empty, ...
     --type: string            # Only show groups of these types: classic, consumer, share, streams
     --protocol: string        # Only show groups with this protocol: consumer, connect, share, ...
-    --topic(-t): string       # Only show groups that read this topic or have committed offsets in it
+    --topic(-t): string       # Only show groups that read these topics or have committed offsets in them; `-` reads them from standard input
     --lagging: string         # Only show groups with at least this lag, or with unknown lag
     --output(-o): string@"nu-complete kr group list output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -3305,17 +3328,18 @@ module completions {
   # Show the lag of groups, in records and time
   export extern "kr group lag" [
     --group(-g): string       # Same as GROUP
-    --regex                   # Treat GROUP as regular expressions that match whole names
-    --prefix                  # Treat GROUP as name prefixes
+    --regex                   # Treat GROUP as regular expressions that match whole names; without a group, the names in --topic
+    --prefix                  # Treat GROUP as name prefixes; without a group, the names in --topic
     --all-groups              # Select all groups
     --time                    # Also show the age of the oldest unread record
-    --topic(-t): string       # Only show this topic; may be repeated
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
     --per-partition           # Show one row per partition
     --output(-o): string@"nu-complete kr group lag output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, prometheus
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -3356,7 +3380,9 @@ module completions {
 
   # Show the records around a group's committed offsets
   export extern "kr group peek" [
-    --topic(-t): string       # Only show this topic, or some of its partitions (orders:0,2-5); may be repeated
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --before(-B): string      # Number of records to show before the committed offset
     --after(-A): string       # Number of records to show from the committed offset on
     --decode                  # Decode Avro, Protobuf and JSON Schema to JSON, also in a pipe or with -o json
@@ -3407,11 +3433,11 @@ module completions {
   # Reset the committed offsets of consumer groups
   export extern "kr group reset" [
     --group(-g): string       # Same as GROUP
-    --regex                   # Treat GROUP as regular expressions that match whole names
-    --prefix                  # Treat GROUP as name prefixes
+    --regex                   # Treat GROUP as regular expressions that match whole names; without a group, the names in --topic
+    --prefix                  # Treat GROUP as name prefixes; without a group, the names in --topic
     --all-groups              # Select all groups
     --to: string              # New position: earliest, latest, current, OFFSET, +N or -N (relative to the committed offset), TIME, -DURATION, group:OTHER, file:FILE
-    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -3457,13 +3483,15 @@ module completions {
 
   # Create a group with committed offsets
   export extern "kr group create" [
-    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Position to start at: earliest, latest, OFFSET, TIME, -DURATION
     --type: string@"nu-complete kr group create group_type" # Type of the group that will use the offsets
-    --if-not-exists           # Succeed if the group already exists, and leave its offsets unchanged
+    --if-not-exists           # Succeed if the group already exists; leave it unchanged, and warn of another type or missing offsets
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr group create unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
     --output(-o): string@"nu-complete kr group create output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
@@ -3500,7 +3528,9 @@ module completions {
 
   # Copy a group's offsets to another group
   export extern "kr group clone" [
-    --topic(-t): string       # Only copy this topic, or some of its partitions; may be repeated
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --wait-empty: string      # Wait up to this long for the members of TO to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -3712,7 +3742,9 @@ module completions {
   # Delete internal topics of a Kafka Streams application
   export extern "kr group internal-topics delete" [
     --group(-g): string       # Same as GROUP
-    --topic(-t): string       # Only delete this topic; may be repeated
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr group internal-topics delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -3996,8 +4028,8 @@ module completions {
   # List partitions with leaders, replicas and offsets
   export extern "kr partition list" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --include-internal        # Include partitions of Kafka's internal topics
     --leader: string          # Only show partitions that this broker leads
     --broker: string          # Only show partitions with a replica on this broker
@@ -4010,6 +4042,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -4038,8 +4071,10 @@ module completions {
 
   # Show the state of each replica
   export extern "kr partition describe" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
+    --topic(-t): string       # Select all partitions of these topics; `-` reads them from standard input
     --epochs                  # Also show leader epochs with their first offset and the time of their first batch
     --output(-o): string@"nu-complete kr partition describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -4100,8 +4135,10 @@ module completions {
 
   # Elect preferred leaders, or any live replica with --unclean
   export extern "kr partition leaders elect" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
+    --topic(-t): string       # Select all partitions of these topics; `-` reads them from standard input
     --preferred               # Elect the preferred leader: the first replica, if it is in sync
     --unclean                 # Elect the most complete live replica of offline partitions; records that only others have are lost
     --all                     # Select all partitions that need an election
@@ -4141,8 +4178,10 @@ module completions {
 
   # Compare the data of replicas, batch by batch
   export extern "kr partition verify" [
-    --topic(-t): string       # Select all partitions of this topic; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Select only these partitions of the topics, such as 0,2,4-7
+    --topic(-t): string       # Select all partitions of these topics; `-` reads them from standard input
     --last: string            # Only compare this many offsets before the end of each partition [default: all]
     --output(-o): string@"nu-complete kr partition verify output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -4200,8 +4239,8 @@ module completions {
   # List the offsets of topics, or the committed offsets of groups
   export extern "kr offset list" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --at: string              # Position: earliest, latest, stable (last stable offset), max-timestamp, local, tiered, or a time: date, RFC 3339, now, -1h, or @ and the seconds or milliseconds since 1970 [default: latest]
     --partition(-p): string   # Only show these partitions, such as 0,2,4-7
     --group(-g): string       # Show the committed offsets of this group; may be repeated
@@ -4210,6 +4249,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -4243,11 +4283,11 @@ module completions {
   # Reset committed offsets, as `kr group reset` does
   export extern "kr offset reset" [
     --group(-g): string       # Same as GROUP
-    --regex                   # Treat GROUP as regular expressions that match whole names
-    --prefix                  # Treat GROUP as name prefixes
+    --regex                   # Treat GROUP as regular expressions that match whole names; without a group, the names in --topic
+    --prefix                  # Treat GROUP as name prefixes; without a group, the names in --topic
     --all-groups              # Select all groups
     --to: string              # New position: earliest, latest, current, OFFSET, +N or -N (relative to the committed offset), TIME, -DURATION, group:OTHER, file:FILE
-    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -4286,11 +4326,11 @@ module completions {
   # Export committed offsets to a file
   export extern "kr offset export" [
     --group(-g): string       # Same as GROUP
-    --regex                   # Treat GROUP as regular expressions that match whole names
-    --prefix                  # Treat GROUP as name prefixes
+    --regex                   # Treat GROUP as regular expressions that match whole names; without a group, the names in --topic
+    --prefix                  # Treat GROUP as name prefixes; without a group, the names in --topic
     --all-groups              # Select all groups
-    --topic(-t): string       # Only export this topic, or some of its partitions; may be repeated
-    --csv                     # Write CSV as Kafka's own tools do (the default)
+    --topic(-t): string       # Only this topic, or some of its partitions; `-` reads them from standard input; may be repeated
+    --csv                     # Write the CSV that Kafka's own tools read (the default)
     --json                    # Write one JSON document; same as -o json
     --output(-o): string@"nu-complete kr offset export output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
@@ -4329,7 +4369,9 @@ module completions {
   # Commit the offsets in a file
   export extern "kr offset import" [
     --group(-g): string       # Same as GROUP
-    --topic(-t): string       # Only import this topic, or some of its partitions; may be repeated
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --wait-empty: string      # Wait up to this long for the members of a group to leave
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
@@ -4371,8 +4413,10 @@ module completions {
 
   # Delete committed offsets of topics that no member reads
   export extern "kr offset delete" [
-    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); may be repeated
+    --topic(-t): string       # Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
     --all-topics              # All topics in which the group has committed offsets
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr offset delete unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -4439,6 +4483,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -4854,6 +4899,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -5187,6 +5233,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -5260,6 +5307,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -5330,13 +5378,14 @@ module completions {
     --topic(-t): string       # Same as TOPIC
     --key(-k): string         # Key for records without one
     --key-delim(-K): string   # Text between key and value in each line, such as :
+    --key-field: string       # Take the key from this field of each JSON value, such as customer.id
     --delim(-D): string       # Text between records [default: \\n]
     --header(-H): string      # Add a header to every record; may be repeated
     --partition(-p): string   # Partition to write to [default: from the input, or selected by the key]
     --partitioner: string@"nu-complete kr produce partitioner" # Hash function that selects the partition of a key [default: murmur2]
     --timestamp(-T): string   # Timestamp of every record: a date, RFC 3339, -1h, or @ and the seconds or milliseconds since 1970 [default: from the input, or now]
     --null(-Z)                # Treat empty keys and values as null; a null value is a tombstone
-    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them
+    --json(-J)                # Read records as JSON objects, as `kr consume -J` prints them; keys and values may also be plain JSON
     --format(-f): string      # Format of the input; --help lists its tokens
     --ignore: string@"nu-complete kr produce ignore" # Ignore these fields of the input
     --binary                  # Write the input byte for byte: keep CR, byte-order marks, UTF-16 and the lines of JSON, and apply no stored schema
@@ -5413,7 +5462,8 @@ module completions {
   # Read records from topics
   export extern "kr consume" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
@@ -5479,7 +5529,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topics to read
+    ...names: string          # Topics to read; a pattern matches those that exist at the start
   ]
 
   def "nu-complete kr tail ack" [] {
@@ -5509,7 +5559,8 @@ module completions {
   # Print the last records of topics and keep following
   export extern "kr tail" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names; topics created later are not included
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Only read these partitions, such as 0,2,4-7; may be repeated
     --offset(-o): string      # Position to start at: start, end, an offset, -N for the last N of each partition, a TIME, or FROM:UNTIL
     --until: string           # Position to stop at: an offset or a TIME; the record there is not read [default: the current end]
@@ -5575,7 +5626,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
-    ...names: string          # Topics to read
+    ...names: string          # Topics to read; a pattern matches those that exist at the start
   ]
 
   def "nu-complete kr resend unsafe" [] {
@@ -5645,8 +5696,8 @@ module completions {
   # Copy, back up and restore topics with their groups' offsets
   export extern "kr copy" [
     --topic(-t): string       # Same as TOPIC
-    --regex                   # Treat names as regular expressions that match whole names
-    --prefix                  # Treat names as name prefixes
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --from: string            # Cluster to read: a context, or HOST:PORT of a broker [default: the selected cluster]
     --to: string              # Cluster to write: a context, or HOST:PORT of a broker [default: the selected cluster]
     --from-archive: path      # Read this archive, by default with all its topics; - is standard input
@@ -6054,7 +6105,9 @@ module completions {
   # Print cluster events as they happen
   export extern "kr watch" [
     --kind: string@"nu-complete kr watch kinds" # Only these kinds of events, separated by commas
-    --topic: string           # Only events of this topic; may be repeated
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --partition(-p): string   # Only events of this partition of the topic
     --broker: string          # Only events about this broker, its leaders and its ISR memberships
     --since-start             # Start with past events, as far back as the metadata log goes
@@ -6306,6 +6359,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -6405,8 +6459,10 @@ module completions {
 
   # Move the leadership of all partitions off brokers, without copying data
   export extern "kr broker demote" [
-    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-topic: string   # Leave out these topics; * matches any text; `-` reads them from standard input
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr broker demote unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -6724,6 +6780,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -6899,6 +6956,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -7148,9 +7206,11 @@ module completions {
 
   # Move all replicas off brokers
   export extern "kr reassign plan drain" [
-    --topic(-t): string       # Only plan for these topics
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Brokers that may receive replicas [default: all]
-    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-topic: string   # Leave out these topics; * matches any text; `-` reads them from standard input
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan drain by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
@@ -7193,9 +7253,11 @@ module completions {
 
   # Move a fair share of replicas to new brokers
   export extern "kr reassign plan add" [
-    --topic(-t): string       # Only plan for these topics
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Brokers that may receive replicas [default: all]
-    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-topic: string   # Leave out these topics; * matches any text; `-` reads them from standard input
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan add by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
@@ -7237,9 +7299,11 @@ module completions {
 
   # Balance replicas across brokers
   export extern "kr reassign plan rebalance" [
-    --topic(-t): string       # Only plan for these topics
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Brokers that may receive replicas [default: all]
-    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-topic: string   # Leave out these topics; * matches any text; `-` reads them from standard input
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan rebalance by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
@@ -7281,9 +7345,11 @@ module completions {
 
   # Change the replication factor
   export extern "kr reassign plan set-rf" [
-    --topic(-t): string       # Only plan for these topics
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Brokers that may receive replicas [default: all]
-    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-topic: string   # Leave out these topics; * matches any text; `-` reads them from standard input
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan set-rf by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
@@ -7326,9 +7392,11 @@ module completions {
 
   # Spread the replicas of each partition over racks
   export extern "kr reassign plan racks" [
-    --topic(-t): string       # Only plan for these topics
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Brokers that may receive replicas [default: all]
-    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-topic: string   # Leave out these topics; * matches any text; `-` reads them from standard input
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan racks by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
@@ -7370,9 +7438,11 @@ module completions {
 
   # Balance preferred leaders; moves no data
   export extern "kr reassign plan leaders" [
-    --topic(-t): string       # Only plan for these topics
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --to: string              # Brokers that may receive replicas [default: all]
-    --exclude-topic: string   # Leave out these topics; * matches any text
+    --exclude-topic: string   # Leave out these topics; * matches any text; `-` reads them from standard input
     --exclude-broker: string  # Give these brokers no new replicas or leaderships: 5 or 4,6-8
     --by: string@"nu-complete kr reassign plan leaders by" # Balance the number of replicas, or their bytes
     --max-move: string        # Limit the amount of data to move
@@ -7589,6 +7659,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -7689,6 +7760,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -7716,12 +7788,15 @@ module completions {
 
   # Show the replicas in log directories
   export extern "kr logdir describe" [
-    --topic(-t): string       # Only show replicas of these topics
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --output(-o): string@"nu-complete kr logdir describe output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -7822,6 +7897,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -7886,7 +7962,9 @@ module completions {
 
   # Find hanging transactions, which no coordinator will end
   export extern "kr txn hung" [
-    --topic(-t): string       # Only search this topic; may be repeated [default: all]
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --older-than: string      # Ignore transactions with writes within this time; use transaction.max.timeout.ms of the brokers
     --abort                   # Abort the hanging transactions
     --dry-run                 # Show what would change, without changing anything
@@ -8030,6 +8108,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -8263,6 +8342,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -9258,6 +9338,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -9304,6 +9385,7 @@ module completions {
     --consumer                # All ACLs of a consumer: read and describe topics, read groups
     --idempotent              # With --producer: allow idempotent writes, which need an ACL of their own before Kafka 2.8
     --file: string            # Add the ACLs of a cluster file, or in the JSON output of `kr acl list` or `kr dev acls`; - is standard input
+    --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr acl add unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -9533,6 +9615,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -9721,6 +9804,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -9863,6 +9947,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
@@ -10021,7 +10106,9 @@ module completions {
   # Print the topics, ACLs, quotas and users as a cluster file
   export extern "kr export" [
     --section: string@"nu-complete kr export sections" # Only these sections, separated by commas [default: all]
-    --topic: string           # Only export these topics and their ACLs; * stands for any text; may be repeated
+    --topic(-t): string       # Same as TOPIC
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
     --user: string            # Only export these users with their ACLs and quotas; * stands for any text; may be repeated
     --include-internal        # Include the internal topics of Kafka Streams, Kafka Connect and MirrorMaker, which --prune can then delete
     --output(-o): string@"nu-complete kr export format" # Format of the file
@@ -10044,6 +10131,7 @@ module completions {
     --quiet(-q)               # Print only errors and warnings to stderr
     --no-color                # Disable colors
     --help(-h)                # Print help (see more with '--help')
+    ...names: string          # Only export these topics and their ACLs; `-` reads them from standard input
   ]
 
   def "nu-complete kr diff section" [] {
@@ -10051,14 +10139,19 @@ module completions {
   }
 
   def "nu-complete kr diff output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "markdown" ]
   }
 
   # Compare a cluster with a cluster file, or two clusters
   export extern "kr diff" [
+    --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
     --section: string@"nu-complete kr diff section" # Only compare this part [default: everything that both clusters support]
+    --topic(-t): string       # Only these topics; `-` reads them from standard input; may be repeated
+    --regex                   # Treat topic names as regular expressions that match whole names
+    --prefix                  # Treat topic names as prefixes
+    --prune                   # Review the deletions of `kr apply --prune` too, with the records that they lose
     --include-internal        # Include Kafka's internal topics
-    --output(-o): string@"nu-complete kr diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr diff output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, markdown
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -10095,11 +10188,13 @@ module completions {
   }
 
   def "nu-complete kr apply output" [] {
-    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" ]
+    [ "table" "wide" "name" "json" "jsonl" "yaml" "csv" "tsv" "jsonpath=" "template=" "markdown" ]
   }
 
   # Make the cluster match a cluster file
   export extern "kr apply" [
+    --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
+    --check                   # Only validate the files, without a cluster; -o json prints the resolved topics
     --prune                   # Also delete what the files do not list, but only inside the scope that they declare
     --section: string@"nu-complete kr apply sections" # Only these sections, separated by commas [default: all]
     --throttle: string        # Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
@@ -10108,7 +10203,7 @@ module completions {
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr apply unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
-    --output(-o): string@"nu-complete kr apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
+    --output(-o): string@"nu-complete kr apply output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT, markdown
     --columns: string         # Only show these columns, in this order; table headings and field names both work
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
@@ -10147,6 +10242,7 @@ module completions {
     --sort-by: string         # Sort by a column or field; COLUMN:desc sorts in descending order
     --no-headers              # Omit the header row
     --output-schema           # Print the JSON Schema of the `-o json` document and exit
+    --where: string           # Only show items that meet a condition on their JSON fields, in the language of `kr consume --where`
     --watch(-w): string       # Repeat the command every 2s, or every INTERVAL, and highlight changes; with -o jsonl, print changes as events
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas

@@ -100,17 +100,17 @@ fn run_expanded(
         Err(error) => return finish_parse(&error, &args, &mut io),
     };
 
-    let view = ViewOptions::of(&matches);
-    if let Err(error) = view.check() {
-        return error::report(error, &mut io);
-    }
-
     if let Err(error) = repeated_options::merge(&args, &matches, &mut cli.global) {
         return error::report(error, &mut io);
     }
 
     // The time zone applies until this guard is dropped.
     let _zone = zone::choose(cli.global.utc);
+    let view = match ViewOptions::of(&matches) {
+        Ok(view) => view,
+        Err(error) => return error::report(error, &mut io),
+    };
+
     // A fixture must start whatever the user has configured.
     let empty_environment = (args::innermost(&matches).0 == "dev fixture start").then(Environment::default);
     let config = match Config::load(&cli.global, empty_environment.as_ref().unwrap_or(&environment)) {
@@ -160,10 +160,13 @@ fn run_line(words: Vec<OsString>, context: &mut Context) -> Exit {
         .try_get_matches_from(words)
         .and_then(|matches| Cli::from_arg_matches(&matches).map(|cli| (cli, matches)));
     match parsed {
-        Ok((cli, matches)) => {
-            context.view = ViewOptions::of(&matches);
-            carry_out(cli.command, &matches, context)
-        }
+        Ok((cli, matches)) => match ViewOptions::of(&matches) {
+            Ok(view) => {
+                context.view = view;
+                carry_out(cli.command, &matches, context)
+            }
+            Err(error) => context.report_error(&error),
+        },
         Err(error) => {
             // clap gives its message only as text.
             let text = error.render().to_string();
@@ -263,7 +266,8 @@ fn show_failure(error: &CliError, matches: &ArgMatches, context: &mut Context) {
 }
 
 /// Commands whose usual view is an answer. Their subcommands count too.
-const COMMANDS_WITH_ANSWER: [&str; 10] = [
+const COMMANDS_WITH_ANSWER: [&str; 11] = [
+    "diff",
     "doctor",
     "explain",
     "migrate check",
@@ -276,12 +280,17 @@ const COMMANDS_WITH_ANSWER: [&str; 10] = [
     "migrate verify",
 ];
 
-/// Returns the number of `-v` that apply to the log. An answer takes the first for its details, which a log would bury.
+/// Returns the number of `-v` that apply to the log. An answer or a change takes the first for its details, which a log
+/// would bury.
 fn log_verbosity(matches: &ArgMatches, context: &Context) -> u8 {
-    let (path, _) = args::innermost(matches);
-    let has_answer =
-        context.wants_answer() && COMMANDS_WITH_ANSWER.iter().any(|command| path.starts_with(command));
-    if has_answer { context.global.verbose.saturating_sub(1) } else { context.global.verbose }
+    let (path, own_matches) = args::innermost(matches);
+    let is_change = own_matches.ids().any(|id| id == "dry_run");
+    let has_details = is_change || COMMANDS_WITH_ANSWER.iter().any(|command| path.starts_with(command));
+    if has_details && context.wants_summary() {
+        context.global.verbose.saturating_sub(1)
+    } else {
+        context.global.verbose
+    }
 }
 
 /// Logs requests and responses to stderr with `-v`, and more details with `-vv`. Without them, only errors are logged.

@@ -10,6 +10,7 @@ use kr_ops::error::Kind;
 
 use crate::context::Context;
 use crate::error::{CliError, unanswered};
+use crate::output::change_summary::ChangeSummary;
 use crate::output::escape::escape;
 
 /// Confirmation request for a change.
@@ -61,37 +62,56 @@ pub(super) fn destination(server: &str, operations: &[Operation], context: &Cont
 
 /// Asks for confirmation of a change to local files, unless `yes` is true. Returns an error if the user declines.
 pub fn confirm(context: &mut Context, question: &Question<'_>, yes: bool) -> Result<(), CliError> {
-    if yes { Ok(()) } else { confirm_for("", context, question) }
+    if yes {
+        return Ok(());
+    }
+
+    let Question { action, effects, type_to_agree, without_person } = *question;
+    let prompt = Prompt { action, type_to_agree, without_person };
+    prompt.require_terminal(context)?;
+    prompt.ask(context, "", &ChangeSummary { effects: effects.to_vec(), ..ChangeSummary::default() })
 }
 
-/// Asks for confirmation of a change with this [`destination`].
-pub(super) fn confirm_for(
-    destination: &str,
-    context: &mut Context,
-    question: &Question<'_>,
-) -> Result<(), CliError> {
-    let refused = |why: &str| CliError::new(Kind::Refused, format!("did not {}: {why}", question.action));
-    if !context.io.can_ask() {
-        return Err(refused("confirmation required, but there is no terminal").hint(question.without_person));
-    }
+/// Parts of a [`Question`] besides the description of the change.
+pub(super) struct Prompt<'a> {
+    pub action: &'a str,
+    pub type_to_agree: Option<&'a str>,
+    pub without_person: &'static str,
+}
 
-    // The terminal UI has shown the review already.
-    if context.change.preview.is_none() {
-        context.io.print_stderr(&format!("about to {}{destination}:", escape(question.action)));
-        for effect in question.effects {
-            context.statement(format!("  {effect}"));
+impl Prompt<'_> {
+    /// Fails if nobody can answer.
+    pub(super) fn require_terminal(&self, context: &Context) -> Result<(), CliError> {
+        if context.io.can_ask() {
+            return Ok(());
         }
+        Err(self.refused("confirmation required, but there is no terminal").hint(self.without_person))
     }
 
-    let asked = Instant::now();
-    let agreed = match question.type_to_agree {
-        Some(name) => context.io.ask.confirm_name(name),
-        None => context.io.ask.agree("continue?"),
-    };
-    // The time for the answer does not count towards the time limit of the command.
-    context.connections.deadline.extend(asked.elapsed());
-    match agreed.map_err(unanswered)? {
-        true => Ok(()),
-        false => Err(refused("not confirmed")),
+    /// Shows a change with this [`destination`], and fails unless the user confirms it.
+    pub(super) fn ask(
+        &self,
+        context: &mut Context,
+        destination: &str,
+        summary: &ChangeSummary,
+    ) -> Result<(), CliError> {
+        // The terminal UI has shown the review already.
+        if context.change.preview.is_none() {
+            context.io.print_stderr(&format!("About to {}{destination}", escape(self.action)));
+            context.print_question(summary);
+        }
+
+        let asked = Instant::now();
+        let agreed = match self.type_to_agree {
+            Some(name) => context.io.ask.confirm_name(name),
+            None => context.io.ask.agree("continue?"),
+        };
+        // The time for the answer does not count towards the time limit of the command.
+        context.connections.deadline.extend(asked.elapsed());
+        if agreed.map_err(unanswered)? { Ok(()) } else { Err(self.refused("not confirmed")) }
+    }
+
+    fn refused(&self, reason: &str) -> CliError {
+        CliError::new(Kind::Refused, format!("did not {}: {reason}", self.action))
     }
 }

@@ -9,15 +9,17 @@
 pub mod command_runner;
 pub mod confirm;
 pub(crate) mod connectors;
+pub(crate) mod existing;
 pub mod journal;
 mod permission;
 pub mod reassignment;
 pub mod resource_configs;
 mod run;
+mod summary;
 pub mod throttles;
 pub mod topic_deletion;
 mod verdict;
 mod written_record;
 
 pub use self::run::ChangeRun;
-pub use self::verdict::{enforce, preview};
+pub use self::verdict::{enforce, preview, review_only};

@@ -9,18 +9,15 @@ use kr_ops::identity::Servers;
 use kr_ops::report::Failure;
 use kr_ops::review::shown::ShownReview;
 use kr_ops::review::{Review, Reviewed, Risk};
-use kr_text::list::remainder;
 
-use super::confirm::{Question, confirm_for, destination, place, with_place};
-use super::verdict::{document, print_verdict};
+use super::confirm::{Prompt, destination, place, with_place};
+use super::summary;
+use super::verdict::document;
 use crate::args::ChangeArgs;
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
 use crate::context::review_dialog::ReviewDialog;
 use crate::error::CliError;
-
-/// Maximum number of failed targets that the question lists.
-const FAILURES_MAX: usize = 15;
 
 /// Result of the checks, with the servers of the change.
 pub(super) enum Permission {
@@ -31,7 +28,7 @@ pub(super) enum Permission {
 }
 
 /// Checks a change against the options, the context and the user's answer, and then lets the guards of the servers pass its
-/// operations. A dry run prints the verdict, and checks the user's permissions.
+/// operations. A dry run checks the user's permissions.
 ///
 /// The question lists `left_out`, the targets that have already failed.
 pub(super) async fn check_and_confirm(
@@ -48,6 +45,20 @@ pub(super) async fn check_and_confirm(
         checked => checked?,
     }
     permit(context, reviewed, change, left_out).await.map_err(|error| with_place(error, context, operations))
+}
+
+/// Checks that a server supports the change, and says if it will not validate it.
+async fn check_dry_run(client: &Client, reviewed: &Reviewed, context: &mut Context) -> Result<(), CliError> {
+    client.check_operations(&reviewed.review().operations).await?;
+    if reviewed.intent().changes.iter().any(Change::has_validation) && !client.can_validate().await? {
+        let reason = if context.config.safety.read_only {
+            "the context is read-only"
+        } else {
+            "it is not known to do so without making the change"
+        };
+        context.note(format!("the server has not validated this change, because {reason}"));
+    }
+    Ok(())
 }
 
 async fn permit(
@@ -91,19 +102,11 @@ async fn permit(
                 shown.review.get_or_init(|| ShownReview::of(reviewed));
                 dialog.show(context, review, name_in_dialog(context, review, change, &dialog)?);
             }
-            None => print_verdict(context, review),
+            None => context.change.review = Some(document(review)),
         }
         servers.guards().for_each(Guard::begin_dry_run);
         if let Some(client) = &servers.client {
-            client.check_operations(&review.operations).await?;
-            if changes.iter().any(Change::has_validation) && !client.can_validate().await? {
-                let reason = if context.config.safety.read_only {
-                    "the context is read-only"
-                } else {
-                    "it is not known to do so without making the change"
-                };
-                context.note(format!("the server has not validated this change, because {reason}"));
-            }
+            check_dry_run(client, reviewed, context).await?;
         }
         return Ok(Permission::DryRun(servers));
     }
@@ -113,8 +116,11 @@ async fn permit(
     if is_asked {
         let answer = ask(context, review, left_out, &server_name(&servers, cluster_id.as_deref()));
         answer.inspect_err(|_| context.change.review = Some(document(review)))?;
-    } else if let Some(place) = place(context, &review.operations) {
-        context.status(format!("{place}: {}", review.action));
+    } else {
+        context.print_pending_output();
+        if let Some(place) = place(context, &review.operations) {
+            context.status(format!("{place}: {}", review.action));
+        }
     }
     if let Some(identities) = shown.identities.get() {
         Box::pin(identities.check(&servers, changes, &review.action)).await?;
@@ -232,16 +238,16 @@ fn name_in_dialog(
 
 /// Asks for confirmation. Fails without a terminal.
 fn ask(context: &mut Context, review: &Review, left_out: &[Failure], server: &str) -> Result<(), CliError> {
-    let mut effects = review.effects.clone();
-    effects.extend(left_out.iter().take(FAILURES_MAX).map(|failure| format!("error: {}", failure.message)));
-    effects.extend(remainder(left_out.len().saturating_sub(FAILURES_MAX)));
-
     let name_to_type = requires_name(context, review).then(|| target_name(context, review));
-    let question = Question {
+    let prompt = Prompt {
         action: &review.action,
-        effects: &effects,
         type_to_agree: name_to_type.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };
-    confirm_for(&destination(server, &review.operations, context), context, &question)
+    prompt.require_terminal(context)?;
+
+    let summary = summary::question(context, review, left_out);
+    context.change.was_asked = true;
+    let destination = destination(server, &review.operations, context);
+    prompt.ask(context, &destination, &summary)
 }

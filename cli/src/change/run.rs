@@ -8,7 +8,8 @@
 //! | send | [`kr_ops::send`] |
 //! | close the journal entry, and report | [`ChangeRun::send`] |
 //!
-//! A dry run prints the review in place of the question, and fails where the real run is known to fail.
+//! A dry run shows the review in place of the question, and fails where the real run is known to fail. [`super::summary`]
+//! words both, and the result.
 
 use std::pin::Pin;
 
@@ -25,7 +26,7 @@ use kr_ops::send::{SendOptions, Sent, Target};
 
 use super::permission::{Permission, check_and_confirm};
 use super::verdict::{document, print_harm, read_and_review, with_corrected_line};
-use super::{confirm, reassignment, throttles};
+use super::{confirm, reassignment, summary, throttles};
 use crate::args::ChangeArgs;
 use crate::context::Context;
 use crate::context::cluster_identity::cluster_identity;
@@ -40,7 +41,7 @@ pub struct ChangeRun {
 }
 
 impl ChangeRun {
-    /// Reviews a change and prints its findings. Fails with exit code 6 if it is refused.
+    /// Reviews a change. Fails with exit code 6 if it is refused.
     pub async fn review(
         context: &mut Context,
         mut intent: Intent,
@@ -64,7 +65,7 @@ impl ChangeRun {
 
         // A dialog gets the findings with the review.
         if context.change.dialog.is_none() {
-            review.findings.iter().for_each(|of_kind| context.print_findings(of_kind));
+            context.hold_findings(&review.findings);
         }
         throttles::note_if_ignored(context, reviewed.intent()).await?;
         Ok(Self { reviewed, args })
@@ -101,6 +102,11 @@ impl ChangeRun {
         }
 
         let mut sent = self.confirm_and_send(context, &report.failures).await?;
+        if self.args.dry_run {
+            summary::keep_dry_run(context, &self.reviewed, &sent);
+        } else {
+            summary::keep_result(context, &self.reviewed, &sent);
+        }
         fill(report, &mut sent);
         report.failures.extend(sent.failures.drain(..).map(|(_, failure)| failure));
         if self.changes_nothing() && report.failures.is_empty() {
@@ -131,6 +137,7 @@ impl ChangeRun {
     ) -> Result<(), CliError> {
         report.applied = Some(!self.args.dry_run);
         if let Permission::DryRun(_) = self.begin(context, &report.failures).await? {
+            summary::keep_dry_run(context, &self.reviewed, &Sent::default());
             return Ok(());
         }
 
@@ -165,7 +172,7 @@ impl ChangeRun {
     }
 
     fn changes_nothing(&self) -> bool {
-        self.verdict().targets.is_empty() && self.verdict().effects.is_empty()
+        self.verdict().changes_nothing()
     }
 
     /// Says that there is nothing to change, or returns a failure if the metadata is too old to prove that.

@@ -71,6 +71,7 @@ impl TopicDeleteRow {
 
 impl Item for TopicDeleteRow {
     const KIND: &'static str = "kr.topic.delete/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("TOPIC|NAME", |row| Cell::text(&row.name)),
         ("PARTITIONS", |row| Cell::number(row.partitions)),

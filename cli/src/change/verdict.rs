@@ -5,7 +5,6 @@ use kr_ops::finding::{Finding, FindingType, Overrides};
 use kr_ops::review::state::State;
 use kr_ops::review::{Review, Reviewed, Risk, read};
 
-use super::confirm;
 use crate::context::Context;
 use crate::error::CliError;
 
@@ -44,6 +43,13 @@ pub async fn preview(context: &mut Context, change: Change) -> Result<(), CliErr
     Ok(())
 }
 
+/// Reviews changes that this command only compares. The JSON document gets the review, also with its refusals.
+pub async fn review_only(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
+    let reviewed = read_and_review(context, intent).await?;
+    context.change.review = Some(document(reviewed.review()));
+    Ok(reviewed)
+}
+
 /// Reads the state that the changes touch, and reviews them.
 pub(super) async fn read_and_review(context: &mut Context, intent: Intent) -> Result<Reviewed, CliError> {
     let mut state = State::default();
@@ -71,7 +77,7 @@ pub(super) fn document(review: &Review) -> serde_json::Value {
         "action": review.action,
         "risk": review.risk,
         "needs_yes": review.risk == Risk::Lossy,
-        "effects": review.effects,
+        "effects": review.rows.iter().map(ToString::to_string).chain(review.effects.clone()).collect::<Vec<_>>(),
         "warnings": warnings.map(|warning| &warning.text).collect::<Vec<_>>(),
         "refusals": review.refusals.iter().map(|refusal| &refusal.text).collect::<Vec<_>>(),
         "findings": review.refusals.iter().chain(review.all_findings()).map(finding).collect::<Vec<_>>(),
@@ -79,10 +85,10 @@ pub(super) fn document(review: &Review) -> serde_json::Value {
     })
 }
 
-/// Prints in a dry run everything that the question at a terminal would print.
-pub(super) fn print_verdict(context: &mut Context, review: &Review) {
+/// Describes what a real run needs.
+pub(super) fn needed_consent(context: &Context, review: &Review) -> &'static str {
     let safety = &context.config.safety;
-    let needs = if safety.read_only {
+    if safety.read_only {
         ", if the context were not read-only"
     } else if safety.protects(&review.operations) {
         ", after a typed confirmation"
@@ -90,13 +96,5 @@ pub(super) fn print_verdict(context: &mut Context, review: &Review) {
         ", after a confirmation or with --yes"
     } else {
         ""
-    };
-    let place =
-        confirm::place(context, &review.operations).map(|place| format!(" {place}")).unwrap_or_default();
-    context.status(format!("would {}{place}{needs}:", review.action));
-    for effect in &review.effects {
-        context.status(format!("  {effect}"));
     }
-
-    context.change.review = Some(document(review));
 }

@@ -23,5 +23,5 @@ pub fn run(args: &JournalArgs, context: &mut Context) -> Result<Exit, CliError> 
     if !args.all {
         entries.drain(..entries.len().saturating_sub(args.limit));
     }
-    context.show(&Report::of(entries.into_iter().map(ChangeRow::from).collect()))
+    context.show_list(Report::of(entries.into_iter().map(ChangeRow::from).collect()))
 }

@@ -380,7 +380,7 @@ pub enum OffsetCommand {
         of_topics: topic::offsets::OffsetsArgs,
         /// Show the committed offsets of this group; may be repeated
         #[arg(short = 'g', long = "group", value_name = "GROUP", add = Names::GROUPS)]
-        #[arg(conflicts_with_all = ["at", "partitions", "regex", "prefix"])]
+        #[arg(conflicts_with_all = ["at", "partitions"])]
         groups: Vec<String>,
     },
     #[command(flatten)]

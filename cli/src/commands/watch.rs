@@ -5,6 +5,7 @@
 //! source. If the cluster becomes unreachable, the command continues.
 
 use kr_monitor::cluster_update::ClusterUpdate;
+use kr_ops::topic::pattern::NamePattern;
 use kr_text::list::remainder;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -28,6 +29,7 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use crate::commands::prelude::*;
+use crate::inputs::selection::patterns::TopicFilter;
 use crate::output::escape::escape;
 use crate::output::json;
 
@@ -55,9 +57,8 @@ pub struct WatchArgs {
     /// Only these kinds of events, separated by commas
     #[arg(long = "kind", value_name = "KINDS", value_delimiter = ',')]
     kinds: Vec<KindArg>,
-    /// Only events of this topic; may be repeated
-    #[arg(long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: TopicFilter,
     /// Only events of this partition of the topic
     #[arg(short = 'p', long, value_name = "N", requires = "topics")]
     partition: Option<i32>,
@@ -180,6 +181,7 @@ struct EventRow {
 
 /// Runs `kr watch`.
 pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let topics = args.topics.parse()?;
     let mut options = PollOptions::new(context.client_options()?);
     options.adviser = context.adviser();
     options.follow_log = !args.poll;
@@ -194,6 +196,7 @@ pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliErr
     let began = Timestamp::now().as_millisecond();
     let mut watch = Watch {
         args,
+        topics,
         began,
         waiting: PendingEvents::default(),
         printed: 0,
@@ -226,6 +229,8 @@ impl PendingEvents {
 
 struct Watch<'a> {
     args: &'a WatchArgs,
+    /// Selected topics, which may be created later.
+    topics: Vec<NamePattern>,
     began: i64,
     waiting: PendingEvents,
     printed: u64,
@@ -335,15 +340,20 @@ impl Watch<'_> {
 
     /// Returns true if a change concerns the selected objects, or if none were selected.
     fn is_about(&self, change: &Change) -> bool {
-        let WatchArgs { topics, partition, broker, .. } = self.args;
+        let WatchArgs { partition, broker, .. } = self.args;
         if let Some(broker) = broker {
             return Scope::Broker(NodeId(*broker)).contains(change);
         }
-        let scope = |topic: &String| match partition {
-            Some(partition) => Scope::Partition(TopicPartition::new(topic.as_str(), PartitionId(*partition))),
-            None => Scope::Topic(topic.as_str().into()),
+        if self.topics.is_empty() {
+            return true;
+        }
+
+        let Some(topic) = change.topic() else { return false };
+        let scope = match partition {
+            Some(partition) => Scope::Partition(TopicPartition::new(topic, PartitionId(*partition))),
+            None => Scope::Topic(topic.into()),
         };
-        topics.is_empty() || topics.iter().any(|topic| scope(topic).contains(change))
+        self.topics.iter().any(|pattern| pattern.matches(topic)) && scope.contains(change)
     }
 
     fn print(&mut self, context: &mut Context) -> Result<(), CliError> {

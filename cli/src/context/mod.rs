@@ -4,9 +4,10 @@
 //! |---|---|---|
 //! | messages and questions | `Ui` | `messages`, `reports` |
 //! | clients, which connect on first use | `Connections` | `connections` |
-//! | the change in progress | `ChangeState` | [`open_change`] |
+//! | the change in progress | `ChangeState` | [`open_change`], `change_output` |
 
 pub(crate) mod alarm_exit;
+mod change_output;
 pub(crate) mod cluster_identity;
 mod connect;
 mod connection_hints;

@@ -17,6 +17,7 @@ use kr_text::causes::with_causes;
 use kr_text::message::Level;
 
 use super::Context;
+use super::change_output::PendingOutput;
 use super::review_dialog::{Preview, ReviewDialog};
 use crate::error::CliError;
 use crate::process::signals;
@@ -34,6 +35,10 @@ pub(crate) struct ChangeState {
     pub dialog: Option<Arc<ReviewDialog>>,
     /// Verdict of a dry run or a refusal, for the JSON document.
     pub review: Option<serde_json::Value>,
+    /// True if the user has seen the review in a question.
+    pub was_asked: bool,
+    /// Findings and summaries that have not been printed yet.
+    pub output: PendingOutput,
     /// Id of the latest entry in the journal, for the JSON document.
     pub journal_id: Option<String>,
     /// Hints about what goes on if the command is interrupted now.

@@ -3,22 +3,63 @@
 use kr_client::Client;
 use kr_ops::error::Kind;
 use kr_ops::report::{Failure, Report};
+use kr_text::list::first_few;
 
 use super::Context;
 use super::warnings::Notice;
 use crate::declaration::Coverage;
 use crate::error::{CliError, Exit};
 use crate::output::answer::Answer;
-use crate::output::items::{AnyReport, TargetedItems};
+use crate::output::change_summary::ChangeSummary;
+use crate::output::items::{AnyItems, AnyReport, TargetedItems};
 use crate::output::metrics::Metrics;
 use crate::output::render::{self, Destination};
 use crate::output::{Format, Incomplete, Item};
+
+/// Maximum number of items that a warning names.
+const ITEMS_NAMED: usize = 5;
 
 impl Context {
     /// Prints a report in the format that the user selected. Failures are also printed to standard error and determine the exit code.
     pub fn show<T: Item>(&mut self, report: &Report<T>) -> Result<Exit, CliError> {
         self.show_contents(AnyReport::of(report), None)?;
         Ok(Exit::of(report))
+    }
+
+    /// Like [`Context::show`], for a list: prints the items that meet `--where`.
+    pub fn show_list<T: Item>(&mut self, mut report: Report<T>) -> Result<Exit, CliError> {
+        let exit = Exit::of(&report);
+        self.keep_matching(&mut report.items)?;
+        self.show(&report)?;
+        Ok(exit)
+    }
+
+    /// Removes the items that do not meet `--where`, and those for which an unknown value leaves that open.
+    pub(crate) fn keep_matching<T: Item>(&mut self, items: &mut Vec<T>) -> Result<(), CliError> {
+        if self.view.condition.is_some() {
+            let mut verdicts = self.match_items(items)?.into_iter();
+            items.retain(|_| verdicts.next() == Some(true));
+        }
+        Ok(())
+    }
+
+    /// Returns for each item whether it is known to meet `--where`. The undecided ones are a gap in the result.
+    fn match_items(&mut self, items: &dyn AnyItems) -> Result<Vec<bool>, CliError> {
+        let Some(condition) = &self.view.condition else { return Ok(vec![true; items.count()]) };
+        let mut verdicts = Vec::new();
+        let mut undecided = Vec::new();
+        for index in 0..items.count() {
+            let verdict = condition.filter.holds(&items.value(index).map_err(CliError::json)?);
+            undecided.extend(verdict.is_none().then(|| items.name(index)));
+            verdicts.push(verdict == Some(true));
+        }
+
+        if !undecided.is_empty() {
+            let names = first_few(undecided, ITEMS_NAMED);
+            let message = format!("left out {names}: --where needs a value that is null or unknown");
+            self.note_incomplete(Incomplete { subject: "--where".to_owned(), needs: None, message });
+        }
+        Ok(verdicts)
     }
 
     /// Returns the error that the output options would cause for this report, and prints nothing.
@@ -45,6 +86,20 @@ impl Context {
     ) -> Result<Exit, CliError> {
         let answer = self.wants_answer().then_some(answer);
         self.show_contents(AnyReport { answer, ..AnyReport::of(report) }, None)?;
+        Ok(Exit::of(report))
+    }
+
+    /// Like [`Context::show`], but prints the summary of a change in the usual view and as Markdown.
+    pub(crate) fn show_change<T: Item>(
+        &mut self,
+        report: &Report<T>,
+        summary: &ChangeSummary,
+    ) -> Result<Exit, CliError> {
+        let change = self.wants_summary().then_some(summary);
+        if change.is_none() {
+            summary.messages().iter().for_each(|message| self.print(message));
+        }
+        self.show_contents(AnyReport { change, ..AnyReport::of(report) }, None)?;
         Ok(Exit::of(report))
     }
 
@@ -78,13 +133,6 @@ impl Context {
         metrics: impl FnOnce() -> Metrics,
     ) -> Result<Exit, CliError> {
         let wants_metrics = self.view.format == Format::Prometheus;
-        if wants_metrics
-            && (!self.view.columns.is_empty() || self.view.sort.is_some() || self.view.no_headers)
-        {
-            return Err(CliError::usage(
-                "-o prometheus does not work with --columns, --sort-by or --no-headers",
-            ));
-        }
         self.show_contents(AnyReport::of(report), wants_metrics.then(metrics))?;
         Ok(Exit::of(report))
     }
@@ -102,8 +150,13 @@ impl Context {
         let failures: Vec<Failure> =
             report.failures.iter().map(|failure| self.shown_failure(failure)).collect();
 
+        let mut summary = self.take_summary(&report);
+        // Only a comment has its warnings in the text.
+        let warned = summary.as_mut().filter(|_| self.view.format != Format::Markdown);
+        let warnings = warned.map(ChangeSummary::take_messages).unwrap_or_default();
+        let report = AnyReport { change: report.change.or(summary.as_ref()), ..report };
         let target = self.hint_target();
-        let items = TargetedItems { items: report.items, target: &target, answer: report.answer };
+        let items = TargetedItems { report, target: &target };
         let review = self.change.review.take();
         let journal_id = self.change.journal_id.take();
         let report = AnyReport {
@@ -141,6 +194,7 @@ impl Context {
             }
         }
 
+        warnings.iter().for_each(|message| self.print(message));
         if let Some(warning) = crate::output::sort::warning(report.items, &self.view) {
             self.warning(warning);
         }
@@ -177,6 +231,8 @@ impl Context {
     /// Prints the gaps that neither a report nor the error of the command has named, and starts a new list.
     pub(crate) fn end_command(&mut self, error: Option<&CliError>) {
         self.end_step_progress();
+        self.print_pending_output();
+        self.change.output.result = None;
         self.collect_incomplete();
         let is_silent = |error: &CliError| matches!(error.kind, Kind::ClosedPipe | Kind::Interrupted);
         self.ui

@@ -40,12 +40,6 @@ impl ReviewDialog {
         let (warnings, notes): (Vec<_>, Vec<_>) =
             messages.partition(|message| matches!(message.level, Level::Warning | Level::Error));
 
-        let effects = review
-            .effects
-            .iter()
-            .enumerate()
-            .filter(|(index, _)| !review.row_effects.contains(index))
-            .map(|(_, effect)| effect.clone());
         let place = match context.config.place(&review.operations) {
             Place { context: Some(name), servers } if servers.is_empty() => format!("in context {name}"),
             place => place.to_string(),
@@ -55,7 +49,10 @@ impl ReviewDialog {
             place,
             risk: review.risk,
             warnings: warnings.iter().map(|warning| context.shown_message(&warning.text)).collect(),
-            effects: effects
+            effects: review
+                .effects
+                .iter()
+                .cloned()
                 .chain(notes.iter().map(ToString::to_string))
                 .map(|line| context.shown_message(&line))
                 .collect(),

@@ -129,7 +129,7 @@ impl Names {
     ]);
 }
 
-/// Meaning of `-` as the value of an operand.
+/// Meaning of `-` as the value of an argument.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Dash {
     /// The names on standard input replace it before the line is parsed.

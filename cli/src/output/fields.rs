@@ -11,7 +11,7 @@ use serde_json::{Map, Value};
 use super::items::AnyItems;
 use super::options::{ViewOptions, normal};
 use super::page::PagePart;
-use super::sort::compare_texts;
+use super::text_order::compare_texts;
 use super::{Cell, Page, Table, json};
 use crate::error::CliError;
 
@@ -115,9 +115,11 @@ impl ItemFields {
     /// Returns the field with this name, ignoring case and the choice of separator. `a.b` is the field `b` of the
     /// object in field `a`. The heading `BEHIND` is the field `behind_ms`.
     pub(super) fn find(&self, name: &str) -> Option<String> {
+        // The column of a config has dots in its own name.
+        let is_whole = self.names.iter().any(|known| normal(known) == normal(name));
         let (first, rest) = match name.split_once('.') {
-            Some((first, rest)) => (first, Some(rest)),
-            None => (name, None),
+            Some((first, rest)) if !is_whole => (first, Some(rest)),
+            _ => (name, None),
         };
         let named = |unit: &str| self.names.iter().find(|known| normal(known) == normal(first) + unit);
         let first = named("").or_else(|| named("_ms"))?;
@@ -191,10 +193,9 @@ fn rows_with(page: &Page, headings: &[String]) -> Vec<Map<String, Value>> {
 /// Returns the value of a field, or null if the item does not have it.
 pub(super) fn resolve<'a>(item: &'a Value, field: &str) -> &'a Value {
     const NOTHING: &Value = &Value::Null;
-    if let Some(value) = item.get(field) {
-        return value;
-    }
-    field.split('.').fold(item, |value, part| value.get(part).unwrap_or(NOTHING))
+    // The name of a config has dots of its own.
+    let nested = || field.split_once('.').and_then(|(first, rest)| Some(resolve(item.get(first)?, rest)));
+    item.get(field).or_else(nested).unwrap_or(NOTHING)
 }
 
 /// Formats a value as a table cell.

@@ -4,12 +4,14 @@
 //! which keeps the program small and reduces build time.
 
 use kr_ops::report::{Failure, Report};
+use kr_ops::review::row::ReviewRow;
 use schemars::Schema;
 use schemars::generate::SchemaSettings;
 use serde::ser::{Error as _, Serialize, Serializer};
 use serde_json::Value;
 
 use super::answer::Answer;
+use super::change_summary::ChangeSummary;
 use super::page::PagePart;
 use super::{Incomplete, Item, Page};
 use crate::output::hint::Target;
@@ -22,6 +24,8 @@ pub(crate) trait AnyItems {
     fn write(&self, page: &mut Page);
     /// Returns the name of an item, as `-o name` prints it.
     fn name(&self, index: usize) -> String;
+    /// Returns the rows of the items that a change has left as they are.
+    fn kept_rows(&self) -> Vec<ReviewRow>;
     /// Returns an item as a JSON value.
     fn value(&self, index: usize) -> serde_json::Result<Value>;
     /// Returns the JSON document of a report with these items, if they are [`Item::IS_BULK`].
@@ -48,6 +52,10 @@ impl<T: Item> AnyItems for Vec<T> {
         self[index].name()
     }
 
+    fn kept_rows(&self) -> Vec<ReviewRow> {
+        self.iter().filter_map(T::kept_row).collect()
+    }
+
     fn value(&self, index: usize) -> serde_json::Result<Value> {
         serde_json::to_value(&self[index])
     }
@@ -67,21 +75,24 @@ impl<T: Item> AnyItems for Vec<T> {
 
 /// Items whose suggested commands act on a target, in all formats.
 pub(crate) struct TargetedItems<'a> {
-    pub(crate) items: &'a dyn AnyItems,
+    /// Report with the items, and with the text that people get in their place.
+    pub(crate) report: AnyReport<'a>,
     pub(crate) target: &'a Target,
-    /// Text that people get in place of the items.
-    pub(crate) answer: Option<&'a Answer>,
 }
 
 impl AnyItems for TargetedItems<'_> {
     fn count(&self) -> usize {
-        self.items.count()
+        self.report.items.count()
     }
 
     fn write(&self, page: &mut Page) {
-        match self.answer {
-            Some(answer) => answer.write(page),
-            None => self.items.write(page),
+        let AnyReport { items, answer, change, is_in_review, .. } = self.report;
+        let write_items = |page: &mut Page| items.write(page);
+        match (answer, change) {
+            (Some(answer), _) => answer.write(page),
+            (None, Some(change)) if is_in_review || items.count() == 0 => change.write(page, None),
+            (None, Some(change)) => change.write(page, Some(&write_items)),
+            (None, None) => write_items(page),
         }
         for part in &mut page.parts {
             match part {
@@ -95,11 +106,15 @@ impl AnyItems for TargetedItems<'_> {
     }
 
     fn name(&self, index: usize) -> String {
-        self.items.name(index)
+        self.report.items.name(index)
+    }
+
+    fn kept_rows(&self) -> Vec<ReviewRow> {
+        self.report.items.kept_rows()
     }
 
     fn value(&self, index: usize) -> serde_json::Result<Value> {
-        let mut value = self.items.value(index)?;
+        let mut value = self.report.items.value(index)?;
         self.target.in_item(&mut value);
         Ok(value)
     }
@@ -109,11 +124,11 @@ impl AnyItems for TargetedItems<'_> {
         report: &AnyReport<'_>,
         context: Option<&str>,
     ) -> Option<serde_json::Result<Vec<u8>>> {
-        self.items.bulk_document(report, context)
+        self.report.items.bulk_document(report, context)
     }
 
     fn schema(&self) -> Schema {
-        self.items.schema()
+        self.report.items.schema()
     }
 }
 
@@ -149,11 +164,18 @@ pub(crate) struct AnyReport<'a> {
     pub(crate) summary: Option<&'a Value>,
     /// Text that people get in place of the items.
     pub(crate) answer: Option<&'a Answer>,
+    /// Summary of a change, which people get in place of the items or around them.
+    pub(crate) change: Option<&'a ChangeSummary>,
+    /// True if the rows of the change say all that the items say.
+    pub(crate) is_in_review: bool,
+    /// True if an item has [`Item::exceeds_review`].
+    pub(crate) exceeds_review: bool,
 }
 
 impl<'a> AnyReport<'a> {
     /// Returns a report independent of the type of its items.
     pub(crate) fn of<T: Item>(report: &'a Report<T>) -> Self {
+        let exceeds_review = report.items.iter().any(T::exceeds_review);
         Self {
             kind: T::KIND,
             items: &report.items,
@@ -164,6 +186,9 @@ impl<'a> AnyReport<'a> {
             incomplete: &[],
             summary: None,
             answer: None,
+            change: None,
+            is_in_review: T::IS_IN_REVIEW && !exceeds_review,
+            exceeds_review,
         }
     }
 }

@@ -6,13 +6,16 @@
 
 pub(crate) mod answer;
 mod arrange;
+pub(crate) mod change_summary;
 mod columns;
+pub(crate) mod condition;
 pub(crate) mod diagnosis;
 mod fields;
 pub(crate) mod hint;
 mod incomplete;
 pub(crate) mod items;
 pub mod json;
+pub(crate) mod markdown;
 pub mod metrics;
 pub mod options;
 pub mod page;
@@ -25,8 +28,10 @@ pub(crate) mod severity;
 pub(crate) mod sort;
 pub mod style;
 pub mod table;
+mod text_order;
 pub mod watch_option;
 
+use kr_ops::review::row::ReviewRow;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::Serialize;
 
@@ -39,6 +44,9 @@ pub use page::Page;
 pub use style::TextStyle;
 pub use table::{Cell, Table};
 
+/// Field that costs a request. It is `None`, and absent in JSON, unless it was fetched. An unknown value is null.
+pub type Fetched<T> = Option<Option<T>>;
+
 /// Object that a command lists, describes or changes.
 pub trait Item: Serialize + JsonSchema + Sized + 'static {
     /// Name and version of the JSON document's format: `kr.topic.list/v1`.
@@ -49,6 +57,9 @@ pub trait Item: Serialize + JsonSchema + Sized + 'static {
 
     /// True if only an option selects these items. A command that fails early prints the kind of its usual items.
     const NEEDS_OPTION: bool = false;
+
+    /// True if the rows of the review say all that these items of a change say. People then get the rows instead.
+    const IS_IN_REVIEW: bool = false;
 
     /// Columns of the table for people, which has one row per item.
     const COLUMNS: Columns<Self> = &[];
@@ -61,6 +72,16 @@ pub trait Item: Serialize + JsonSchema + Sized + 'static {
 
     /// Returns the schema of the field `summary`, if the document has totals beside its items.
     fn summary_schema(_: &mut SchemaGenerator) -> Option<Schema> {
+        None
+    }
+
+    /// Returns true if this item says other things than the rows of the review, so that a dry run shows both.
+    fn exceeds_review(&self) -> bool {
+        false
+    }
+
+    /// Returns the row of an item that a change has left as it is, if people should know about it.
+    fn kept_row(&self) -> Option<ReviewRow> {
         None
     }
 

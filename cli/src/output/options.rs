@@ -3,10 +3,14 @@
 //! Every command whose items are registered with `published!` has these options. They are read from the command line in
 //! one place and passed to [`super::render`] as [`ViewOptions`].
 
+use std::collections::BTreeSet;
+
 use clap::builder::{EnumValueParser, PossibleValue, TypedValueParser};
 use clap::{ArgMatches, Args, FromArgMatches, ValueEnum};
+use kr_kafka::configs::topic_key;
 use kr_text::nesting;
 
+use super::condition::{self, Condition};
 use super::metrics;
 use crate::args::innermost;
 use crate::declaration::Names;
@@ -50,6 +54,46 @@ pub enum Format {
     /// Metrics in Prometheus's text format
     #[value(skip)]
     Prometheus,
+    /// Summary of the changes as a comment for a pull request
+    #[value(skip)]
+    Markdown,
+}
+
+/// Format that only some commands have.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ExtraFormat {
+    format: Format,
+    name: &'static str,
+    help: &'static str,
+    commands: &'static [&'static str],
+}
+
+const EXTRA_FORMATS: [ExtraFormat; 2] = [
+    ExtraFormat {
+        format: Format::Prometheus,
+        name: "prometheus",
+        help: "Metrics in the text format of Prometheus",
+        commands: &metrics::COMMANDS,
+    },
+    ExtraFormat {
+        format: Format::Markdown,
+        name: "markdown",
+        help: "Comment for a pull request",
+        commands: &["apply", "diff"],
+    },
+];
+
+impl ExtraFormat {
+    /// Returns the extra format of a command, such as `group lag`.
+    pub(crate) fn find(command: &str) -> Option<Self> {
+        EXTRA_FORMATS.into_iter().find(|extra| extra.commands.contains(&command))
+    }
+
+    /// Adds the format to the option `-o`.
+    pub(crate) fn add_to(self, output: clap::Arg) -> clap::Arg {
+        let help = output.get_help().map(|help| format!("{help}, {}", self.name)).unwrap_or_default();
+        output.value_parser(FormatArgParser { extra: Some(self) }).help(help)
+    }
 }
 
 impl Format {
@@ -86,14 +130,8 @@ impl FormatArg {
 /// Parses the value of `-o`.
 #[derive(Clone, Debug)]
 struct FormatArgParser {
-    /// True if the command supports `-o prometheus`.
-    has_metrics: bool,
-}
-
-/// Adds the format `prometheus` to the option `-o`.
-pub(crate) fn with_metrics(output: clap::Arg) -> clap::Arg {
-    let help = output.get_help().map(|help| format!("{help}, prometheus")).unwrap_or_default();
-    output.value_parser(FormatArgParser { has_metrics: true }).help(help)
+    /// Format that the command has besides the common ones.
+    extra: Option<ExtraFormat>,
 }
 
 impl TypedValueParser for FormatArgParser {
@@ -105,12 +143,13 @@ impl TypedValueParser for FormatArgParser {
         arg: Option<&clap::Arg>,
         value: &std::ffi::OsStr,
     ) -> Result<FormatArg, clap::Error> {
-        if value == "prometheus" {
-            if self.has_metrics {
-                return Ok(FormatArg { format: Format::Prometheus, text: String::new() });
+        if let Some(ExtraFormat { format, name, commands, .. }) =
+            EXTRA_FORMATS.into_iter().find(|extra| value == extra.name)
+        {
+            if self.extra.is_some_and(|extra| extra.format == format) {
+                return Ok(FormatArg { format, text: String::new() });
             }
-            let why =
-                format!("-o prometheus works only with these commands: {}\n", metrics::COMMANDS.join(", "));
+            let why = format!("-o {name} works only with these commands: {}\n", commands.join(", "));
             return Err(clap::Error::raw(clap::error::ErrorKind::InvalidValue, why).with_cmd(command));
         }
 
@@ -140,8 +179,8 @@ impl TypedValueParser for FormatArgParser {
             PossibleValue::new("template=").help("Result of a template such as `{{name}}` for each item"),
         ];
         let plain = Format::value_variants().iter().filter_map(ValueEnum::to_possible_value);
-        let metrics = PossibleValue::new("prometheus").help("Metrics in the text format of Prometheus");
-        Some(Box::new(plain.chain(with_text).chain(self.has_metrics.then_some(metrics))))
+        let extra = self.extra.map(|extra| PossibleValue::new(extra.name).help(extra.help));
+        Some(Box::new(plain.chain(with_text).chain(extra)))
     }
 }
 
@@ -177,7 +216,7 @@ fn parse_sort(text: &str) -> Result<SortOrder, String> {
 pub(crate) struct ViewArgs {
     /// Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     #[arg(short = 'o', long = "output", alias = "format", value_name = "FORMAT", default_value = "table")]
-    #[arg(value_parser = FormatArgParser { has_metrics: false }, hide_possible_values = true, help_heading = HEADING)]
+    #[arg(value_parser = FormatArgParser { extra: None }, hide_possible_values = true, help_heading = HEADING)]
     output: FormatArg,
     /// Only show these columns, in this order; table headings and field names both work
     #[arg(long, value_name = "NAMES", value_delimiter = ',', help_heading = HEADING)]
@@ -196,7 +235,7 @@ pub(crate) struct ViewArgs {
 }
 
 /// Output options of the command line. [`crate::context::Context::show`] applies them.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub struct ViewOptions {
     /// Output format.
     pub format: Format,
@@ -208,30 +247,47 @@ pub struct ViewOptions {
     pub sort: Option<SortOrder>,
     /// True to omit the line with the column headings.
     pub no_headers: bool,
+    /// Condition that the items of a list must meet.
+    pub condition: Option<Condition>,
 }
 
 impl ViewOptions {
     /// Reads the output options from the command line of the innermost subcommand. A command without `-o` has the
     /// defaults.
-    pub fn of(matches: &ArgMatches) -> Self {
-        let (_, leaf) = innermost(matches);
+    ///
+    /// Returns a usage error for an invalid condition, and for options that cancel each other.
+    pub fn of(matches: &ArgMatches) -> Result<Self, CliError> {
+        let (command, leaf) = innermost(matches);
         // Commands that print records have a different `-o` with its own type. Release builds of clap do not tell if an
         // option with a certain name exists, so the type is checked.
         if !matches!(leaf.try_get_one::<FormatArg>("output"), Ok(Some(_))) {
-            return Self::default();
+            return Ok(Self::default());
         }
-        let Ok(args) = ViewArgs::from_arg_matches(leaf) else { return Self::default() };
-        let ViewArgs { output, columns, sort_by, no_headers, .. } = args;
-        Self { format: output.format, text: output.text, columns, sort: sort_by, no_headers }
-    }
-}
+        let Ok(args) = ViewArgs::from_arg_matches(leaf) else { return Ok(Self::default()) };
 
-impl ViewOptions {
+        let ViewArgs { output, columns, sort_by, no_headers, .. } = args;
+        let text = leaf.try_get_one::<String>(condition::ID).ok().flatten();
+        let condition = text.map(|text| Condition::parse(text, &command)).transpose()?;
+        let view =
+            Self { format: output.format, text: output.text, columns, sort: sort_by, no_headers, condition };
+        view.check()?;
+        Ok(view)
+    }
+
     /// Returns a usage error if the options cancel each other.
-    pub(crate) fn check(&self) -> Result<(), CliError> {
+    fn check(&self) -> Result<(), CliError> {
         if self.format == Format::Name && !self.columns.is_empty() {
             return Err(CliError::usage("--columns does not work with -o name, which prints only names")
                 .hint("for columns without a header, use -o tsv --no-headers"));
+        }
+
+        let extra = EXTRA_FORMATS.iter().find(|extra| extra.format == self.format);
+        if let Some(ExtraFormat { name, .. }) = extra
+            && (self.arranges_table() || self.no_headers || self.condition.is_some())
+        {
+            return Err(CliError::usage(format!(
+                "-o {name} does not work with --columns, --sort-by, --no-headers or --where"
+            )));
         }
         Ok(())
     }
@@ -241,11 +297,23 @@ impl ViewOptions {
         !self.columns.is_empty() || self.sort.is_some()
     }
 
-    /// Returns true if `--sort-by` or `--columns` has one of these names. A command then reads the data of that field,
-    /// which otherwise needs an option.
+    /// Returns true if an output option has one of these names. A command then reads the data of that field, which otherwise
+    /// needs an option.
     pub fn asks_for(&self, names: &[&str]) -> bool {
-        let mut asked = self.columns.iter().chain(self.sort.as_ref().map(|sort| &sort.column));
-        asked.any(|asked| names.contains(&normal(asked).as_str()))
+        let fields = self.condition.iter().flat_map(|condition| &condition.fields).map(String::as_str);
+        let in_expression = self.text.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        let in_columns = self.column_names().map(|name| name.split('.').next().unwrap_or(name));
+        fields.chain(in_expression).chain(in_columns).any(|asked| names.contains(&normal(asked).as_str()))
+    }
+
+    /// Returns the topic configs that `--where`, `--columns` and `--sort-by` name.
+    pub fn named_configs(&self) -> BTreeSet<&str> {
+        let in_condition = self.condition.iter().flat_map(|condition| &condition.configs).map(String::as_str);
+        in_condition.chain(self.column_names().filter(|name| topic_key(name).is_some())).collect()
+    }
+
+    fn column_names(&self) -> impl Iterator<Item = &str> {
+        self.columns.iter().chain(self.sort.as_ref().map(|sort| &sort.column)).map(String::as_str)
     }
 
     /// Returns true if the output contains this field, which tables for people show next to their columns.
@@ -271,7 +339,7 @@ mod tests {
         let args = [&["probe"], args].concat();
         ViewArgs::augment_args(clap::Command::new("probe"))
             .try_get_matches_from(args)
-            .map(|matches| ViewOptions::of(&matches))
+            .map(|matches| ViewOptions::of(&matches).unwrap())
     }
 
     #[test]
@@ -280,7 +348,7 @@ mod tests {
         assert_eq!((view.format, view.text.as_str()), (Format::JsonPath, "$.items[?@.lag == 1]"));
         let view = self::view(&["-o", "template={{name}}={{id}}"]).unwrap();
         assert_eq!((view.format, view.text.as_str()), (Format::Template, "{{name}}={{id}}"));
-        assert_eq!(self::view(&[]).unwrap(), ViewOptions::default());
+        assert_eq!(self::view(&[]).unwrap().format, Format::default());
     }
 
     #[test]
@@ -312,8 +380,10 @@ mod tests {
         let view = view(&["--columns", "NAME,lag", "--sort-by", "lag:desc", "--no-headers"]).unwrap();
         let sort = Some(SortOrder { column: "lag".to_owned(), is_descending: true });
         let columns = vec!["NAME".to_owned(), "lag".to_owned()];
-        let wanted = ViewOptions { columns, sort, no_headers: true, ..ViewOptions::default() };
-        assert_eq!(view, wanted);
+        assert_eq!(
+            (view.format, view.columns, view.sort, view.no_headers),
+            (Format::Table, columns, sort, true)
+        );
         assert!(self::view(&["--sort-by", "lag:down"]).is_err());
     }
 

@@ -4,17 +4,19 @@
 //! works with [`AnyItems`], which hides the type of the items: the formats are compiled once, not for each of the 120
 //! item types.
 
+use kr_text::message::Level;
 use kr_text::yaml::{self, Layout};
 use kr_text::{names, spreadsheet};
 use minijinja::value::{Kwargs, StringInput};
 use serde_json::Value;
 
 use super::arrange::{self, arrange};
+use super::change_summary::ChangeSummary;
 use super::escape::escape;
 use super::fields::{ItemFields, resolve, value_as_text};
 use super::items::{AnyItems, AnyReport};
 use super::options::{Format, ViewOptions};
-use super::{Page, Table, json, sort};
+use super::{Page, Table, json, markdown, sort};
 use crate::error::CliError;
 
 /// Properties of the output destination.
@@ -69,10 +71,22 @@ pub(crate) fn render(
             csv(&rows, if view.format == Format::Csv { b',' } else { b'\t' }, view)
         }
         Format::Prometheus => Err(CliError::usage("-o prometheus does not work with these options")),
+        Format::Markdown => Ok(comment(report).into_bytes()),
         Format::Template => template(&arranged(report.items, view)?, &view.text),
         Format::Yaml => Ok(yaml::to_string(&document_value()?, Layout::Output).into_bytes()),
         Format::JsonPath => path(&document_value()?, &view.text),
     }
+}
+
+/// Formats the summary of a change as Markdown, with all that could not be read or changed.
+fn comment(report: AnyReport<'_>) -> String {
+    let failures = report.failures.iter().map(|failure| Level::Error.message(&failure.message));
+    let gaps = report.incomplete.iter().map(|gap| Level::Warning.message(&gap.message));
+    let errors = Vec::from_iter(failures.chain(gaps));
+
+    let headline = if report.failures.is_empty() { "No changes" } else { "Failed" };
+    let without_changes = ChangeSummary { headline: headline.to_owned(), ..ChangeSummary::default() };
+    markdown::comment(report.change.unwrap_or(&without_changes), &errors)
 }
 
 /// Returns the items as JSON values, in the requested order and with the requested columns.
@@ -95,7 +109,13 @@ fn page(report: AnyReport<'_>, view: &ViewOptions, destination: Destination<'_>)
     let mut page =
         Page { is_incomplete: !report.incomplete.is_empty(), is_plain, ..Page::new(destination.coloured) };
     page.width = destination.width.map(|width| if is_wide { u16::MAX } else { width });
-    if report.answer.is_some() || report.items.count() > 0 || report.failures.is_empty() {
+    let has_text = report.answer.is_some() || report.change.is_some();
+    if view.condition.is_some() && report.items.count() == 0 {
+        // Without headers, a program would take the sentence for a row.
+        if report.failures.is_empty() && !view.no_headers {
+            page.line("nothing meets the condition");
+        }
+    } else if has_text || report.items.count() > 0 || report.failures.is_empty() {
         report.items.write(&mut page);
     }
     if report.applied == Some(false) {

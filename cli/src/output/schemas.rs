@@ -115,7 +115,7 @@ pub(crate) use published;
 /// Defines and registers item types with the data, table and name of another type: each has its own kind, command, and
 /// text if there are no items.
 macro_rules! published_as {
-    ($item:ident, $table:path: $($(#[$doc:meta])* $name:ident = $kind:literal, $($command:literal)|+, $if_empty:literal;)+) => {$(
+    ($item:ident, $table:path, is_in_review = $is_in_review:literal: $($(#[$doc:meta])* $name:ident = $kind:literal, $($command:literal)|+, $if_empty:literal;)+) => {$(
         $(#[$doc])*
         #[derive(Debug, Serialize, JsonSchema)]
         #[serde(transparent)]
@@ -129,6 +129,7 @@ macro_rules! published_as {
 
         impl Item for $name {
             const KIND: &'static str = $kind;
+            const IS_IN_REVIEW: bool = $is_in_review;
 
             fn write(items: &[Self], page: &mut Page) {
                 page.table_or(&$table(items.iter().map(|item| &item.0)), $if_empty);
@@ -156,23 +157,44 @@ pub(crate) fn prints_items(command: &str) -> bool {
     inventory::iter::<PublishedItem>.into_iter().any(|published| published.covers(command))
 }
 
+/// Returns the schemas of the documents that a command prints.
+fn documents_of(command: &str) -> Vec<Value> {
+    let printed = inventory::iter::<PublishedItem>.into_iter().filter(|published| published.covers(command));
+    printed.map(PublishedItem::schema).collect()
+}
+
 /// Returns the names of the fields of the items that a command prints.
 pub(crate) fn field_names(command: &str) -> Vec<String> {
-    let mut names = Vec::new();
-    for published in
-        inventory::iter::<PublishedItem>.into_iter().filter(|published| published.covers(command))
-    {
-        let schema = published.schema();
-        let item = schema["properties"]["items"]["items"]["$ref"].as_str().unwrap_or_default();
-        if item.is_empty() {
-            continue;
-        }
-        let fields = schema.pointer(item.trim_start_matches('#'));
-        names.extend(
-            fields.and_then(|item| item["properties"].as_object()).into_iter().flat_map(Map::keys).cloned(),
-        );
+    let documents = documents_of(command);
+    let items = documents.iter().flat_map(|document| fields_at(document, &["items"]));
+    items.filter_map(|item| item["properties"].as_object()).flat_map(Map::keys).cloned().collect()
+}
+
+/// Returns true if the items that a command prints can have a value at this path.
+pub(crate) fn has_field(command: &str, path: &[&str]) -> bool {
+    let path = [&["items"], path].concat();
+    documents_of(command).iter().any(|document| !fields_at(document, &path).is_empty())
+}
+
+/// Returns the schemas of the values at a path in a document. A list stands for its elements.
+fn fields_at<'a>(document: &'a Value, path: &[&str]) -> Vec<&'a Value> {
+    fn forms<'a>(document: &'a Value, schema: &'a Value) -> Vec<&'a Value> {
+        let referenced =
+            schema["$ref"].as_str().and_then(|name| document.pointer(name.trim_start_matches('#')));
+        let choices =
+            ["allOf", "anyOf", "oneOf"].into_iter().filter_map(|key| schema[key].as_array()).flatten();
+        let inner = referenced.into_iter().chain(schema.get("items")).chain(choices);
+        inner.flat_map(|inner| forms(document, inner)).chain([schema]).collect()
     }
-    names
+
+    path.iter().fold(vec![document], |schemas, name| {
+        let field = |schema: &'a Value| {
+            let of_map = schema.get("additionalProperties").filter(|values| **values != false);
+            // The schema `true` allows any value, with any field.
+            schema["properties"].get(name).or(of_map).or((*schema == true).then_some(schema))
+        };
+        schemas.into_iter().filter_map(field).flat_map(|schema| forms(document, schema)).collect()
+    })
 }
 
 /// Returns the kind of the document that a command prints, or `None` if it prints no document or more than one kind.

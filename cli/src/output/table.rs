@@ -15,6 +15,7 @@ use std::sync::Arc;
 
 use comfy_table::{CellAlignment, ColumnConstraint, ContentArrangement, Row, Width, presets};
 use compact_str::{CompactString, format_compact};
+use kr_ops::manifest::config_value::show_value;
 use kr_text::local_time::show_time;
 use serde_json::{Map, Value};
 use unicode_width::UnicodeWidthStr;
@@ -22,7 +23,7 @@ use unicode_width::UnicodeWidthStr;
 use super::TextStyle;
 use super::escape::escape;
 use super::options::normal;
-use super::sort::compare_texts;
+use super::text_order::compare_texts;
 use crate::output::hint::{Target, is_advice};
 
 /// Maximum number of lines of a row on a terminal.
@@ -98,6 +99,14 @@ impl Cell {
     /// Creates a cell with a time in milliseconds since 1970, or with `-` if there is none.
     pub fn time(ms: impl Into<Option<i64>>) -> Self {
         ms.into().map_or_else(|| Self::text("-"), |ms| Self { is_time: true, ..Self::from(show_time(ms)) })
+    }
+
+    /// Creates a cell with the value of a config or a quota in the unit that people read, or with `-` if there is none.
+    pub fn config(key: &str, value: Option<&str>) -> Self {
+        match value {
+            Some(value) => Self::text(show_value(key, value)).exported_as(value),
+            None => Self::text("-"),
+        }
     }
 
     /// Creates a cell with `yes` or `no`.

@@ -9,9 +9,8 @@ use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, 
 use crate::args::GlobalArgs;
 use crate::commands::connect::ConnectCommand;
 use crate::commands::{self, Cli, dev};
-use crate::output::options::{ViewArgs, with_metrics};
-use crate::output::schemas;
-use crate::output::{metrics, watch_option};
+use crate::output::options::{ExtraFormat, ViewArgs};
+use crate::output::{condition, schemas, watch_option};
 use crate::parse::config_pair;
 use crate::process::discard::discard;
 use crate::syntax::split_line::{SplitLine, needs_verb};
@@ -211,15 +210,18 @@ fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command 
     vocabulary::accept_spellings_of_delete(hide_unused_options(command, &path.join(" "), globals))
 }
 
-/// Adds the output options if the command prints items, and `--watch` if it supports that.
+/// Adds the output options if the command prints items, and `--where` and `--watch` if it supports them.
 fn with_output_options(mut command: Command, path: &[String]) -> Command {
     // `kr produce` has its own `-o`.
     let has_own = command.get_arguments().any(|arg| arg.get_id() == "output");
     if !has_own && schemas::prints_items(&path.join(" ")) {
         command = ViewArgs::augment_args(command);
     }
-    if metrics::COMMANDS.contains(&path.join(" ").as_str()) {
-        command = command.mut_args(|arg| if arg.get_id() == "output" { with_metrics(arg) } else { arg });
+    if let Some(extra) = ExtraFormat::find(&path.join(" ")) {
+        command = command.mut_args(|arg| if arg.get_id() == "output" { extra.add_to(arg) } else { arg });
+    }
+    if condition::is_list(path, &command) {
+        command = command.arg(condition::arg());
     }
     if watch_option::can_be_watched(path, &command) { command.arg(watch_option::arg()) } else { command }
 }

@@ -219,9 +219,8 @@ impl Trial<'_> {
         let next = |record: Value| (record["partition"].to_string(), record["offset"].as_u64().unwrap() + 1);
         let expected: BTreeMap<_, _> =
             printed.lines().map(|line| next(serde_json::from_str(line).unwrap())).collect();
-        let expected = expected
-            .iter()
-            .map(|(partition, offset)| format!("{group},{},{partition},{offset}\n", topic.name));
+        let expected =
+            expected.iter().map(|(partition, offset)| format!("{},{partition},{offset}\n", topic.name));
         assert_eq!(self.user.done(&["offset", "export", &group]), expected.collect::<String>());
     }
 

@@ -7,6 +7,8 @@ use serde_json::Value;
 
 use super::{User, text};
 
+const NO_DIFFERENCES: &str = "In context \"dev\": no differences\n";
+
 const FILE: &str = "\
 scope: {topics: '*', acls: '*', quotas: '*', users: '*'}
 topics:
@@ -73,7 +75,7 @@ fn apply_removes_the_drift_and_undo_restores_everything() {
     assert_eq!(user.done(&["export"]), before);
 
     user.done(&["apply", &changed, "--prune", "--yes"]);
-    assert_eq!(user.done(&["diff", &changed]), "no differences\n");
+    assert_eq!(user.done(&["diff", &changed]), NO_DIFFERENCES);
     assert_eq!(user.done(&["apply", &changed, "--prune", "--section", "topics,acls,quotas"]), "no changes\n");
     user.done(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(user.done(&["export"]), before);
@@ -92,7 +94,7 @@ fn export_fits_its_schema_and_starts_an_equal_cluster() {
     let schema: Value = serde_json::from_str(&source.done(&["export", "--schema"])).unwrap();
     let schema = jsonschema::validator_for(&schema).unwrap();
     let export = source.done(&["export"]);
-    for document in [export.as_str(), FILE, CHANGED, &source.done(&["export", "-o", "json", "--topic", "n*"])]
+    for document in [export.as_str(), FILE, CHANGED, &source.done(&["export", "-o", "json", "n", "--prefix"])]
     {
         schema.validate(&serde_norway::from_str(document).unwrap()).unwrap();
     }
@@ -333,7 +335,7 @@ fn incomplete_files_and_broken_exceptions_delete_nothing() {
     user.file("prod/old.yaml", "scope: {except: {topics: '^old$'}}");
     let (_, message) = user.fails(&["apply", &folder, "--prune", "--yes"]);
     assert!(message.contains("\"^old$\"") && message.contains("regular expression"), "{message}");
-    assert!(text(&user.kr(&["diff", &folder]).stderr).contains("note: the exception \"^old$\""));
+    assert!(text(&user.kr(&["diff", &folder]).stdout).contains("note: the exception \"^old$\""));
     assert_eq!(user.done(&["export"]), before);
     user.file("prod/old.yaml", "scope: {except: {topics: absent}}");
     let pruned = user.kr(&["apply", &folder, "--prune", "--yes"]);
@@ -366,8 +368,11 @@ fn export_does_not_prune_the_internal_topics_of_applications() {
     user.done(&["topic", "create", "app-counts-changelog"]);
     let applied = user.kr(&["apply", &user.file("export.yaml", &text(&export.stdout)), "--prune", "--yes"]);
     assert_eq!((text(&applied.stdout), text(&applied.stderr)), ("no changes\n".to_owned(), String::new()));
-    for option in ["--include-internal", "--topic=*-changelog", "--topic=app-counts-changelog"] {
-        assert!(user.done(&["export", option]).contains("name: app-counts-changelog"), "{option}");
+    for option in ["--include-internal", "--regex .*-changelog", "app-counts-changelog"] {
+        assert!(
+            user.done(&super::words(&format!("export {option}"))).contains("name: app-counts-changelog"),
+            "{option}"
+        );
     }
 }
 
@@ -408,7 +413,7 @@ fn strimzi_user_with_tls_logs_in_with_the_rights_of_its_resource() {
         );
     }
     for content in [content, idle] {
-        assert_eq!(user.done(&["diff", &user.file("same.yaml", &content)]), "no differences\n");
+        assert_eq!(user.done(&["diff", &user.file("same.yaml", &content)]), NO_DIFFERENCES);
     }
     for (name, principal) in [("shop", "User:CN=shop"), ("CN=new", "User:CN=new"), ("plain", "User:plain")] {
         assert_eq!(user.item(&["dev", "add-user", name])["principal"], principal);
@@ -460,10 +465,10 @@ fn random_files_end_in_an_empty_diff_and_touch_nothing_outside_their_scope() {
         let (own, other) = if seed % 2 == 0 { ("a", "b*") } else { ("b", "a*") };
         let content = random_file(own, 1 + seed / 3, &mut StdRng::seed_from_u64(seed));
         let (file, foreign) =
-            (user.file("random.yaml", &content), ["export", "--topic", other, "--user", other]);
+            (user.file("random.yaml", &content), ["export", &other[..1], "--prefix", "--user", other]);
         let before = user.done(&foreign);
         user.done(&["apply", &file, "--prune", "--yes"]);
-        assert_eq!(user.done(&["diff", &file]), "no differences\n", "seed {seed}");
+        assert_eq!(user.done(&["diff", &file]), NO_DIFFERENCES, "seed {seed}");
         assert_eq!(user.done(&foreign), before, "seed {seed}");
     }
 }

@@ -69,7 +69,7 @@ fn topic_with_unreadable_configs_is_named_in_the_review_and_by_the_undo() {
         "dev fault add --from kr --api DescribeConfigs --topic secret --error TOPIC_AUTHORIZATION_FAILED",
     ));
 
-    let review = text(&user.kr(&words("topic delete open secret --dry-run")).stderr);
+    let review = crate::page(&user.kr(&words("topic delete open secret --dry-run")));
     assert!(review.contains("an undo cannot create topic \"secret\" again"), "{review}");
     assert!(!review.contains("cannot create topic \"open\""), "{review}");
     user.done(&words("topic delete open secret --yes"));

@@ -494,7 +494,7 @@ fn reset_to_a_datetime_reads_utc_in_any_time_zone() {
     let output = scripts.user.command(&words(&reset)).env("TZ", "EST5").output().expect("kr runs");
 
     assert!(output.status.success(), "{output:?}");
-    assert_eq!(scripts.done("kr offset export g"), "g,t,0,0\n");
+    assert_eq!(scripts.done("kr offset export g"), "t,0,0\n");
 }
 
 #[test]

@@ -52,6 +52,7 @@ mod resend;
 mod reset_positions;
 mod restarts;
 mod review;
+mod review_layout;
 // Other systems deliver loopback data with a delay, so that a step could end too early.
 #[cfg(target_os = "linux")]
 mod round_trips;
@@ -70,6 +71,7 @@ mod targets;
 mod throttle_cleanup;
 mod throttled_move;
 mod topic_formats;
+mod topic_selection;
 mod trace;
 mod twins;
 #[expect(dead_code, reason = "the tests in `it` use the rest")]
@@ -177,6 +179,11 @@ impl Drop for User {
 fn environment(home: &Path) -> [(&'static str, OsString); 3] {
     let path = std::env::var_os("PATH").unwrap_or_default();
     [("HOME", home.into()), ("PATH", path), ("KR_TEST_EMPTY_DISK", "1".into())]
+}
+
+/// Returns what a terminal shows of a command: its output, and then its messages.
+fn page(output: &Output) -> String {
+    text(&output.stdout) + &text(&output.stderr)
 }
 
 fn text(bytes: &[u8]) -> String {

@@ -63,8 +63,8 @@ fn data_beyond_the_prefix_gets_no_all_clear() {
     team.expect("topic list te --prefix", 0, "Describe on all topics that start with \"te\"");
     team.expect("group list te --prefix", 0, "Describe on all groups that start with \"te\"");
     team.expect("offset export team.stray", 0, "can see: committed offsets");
-    team.expect("export --topic team.*", 0, "Topics have no scope");
-    team.expect("export --topic team.* --section topics,acls", 1, "error: cannot list ACLs");
+    team.expect("export team. --prefix", 0, "Topics have no scope");
+    team.expect("export team. --prefix --section topics,acls", 1, "error: cannot list ACLs");
 }
 
 #[test]

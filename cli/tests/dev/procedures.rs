@@ -187,7 +187,7 @@ fn feature_upgrade_shows_its_verdict_and_keeps_the_minimum_of_the_brokers() {
         "-n 2 --roles separate --controllers 1 --metadata-version 3.9 --topic t:1:2 --set min.insync.replicas=2 --set 101:min.insync.replicas=1",
     );
     let upgrade = "feature upgrade --release 4.4";
-    assert!(said(&user, &format!("{upgrade} --dry-run"), 0).contains("cannot be undone"));
+    assert!(user.done(&words(&format!("{upgrade} --dry-run"))).contains("cannot be undone"));
     let review = &document(&user, &format!("{upgrade} --dry-run"))["review"];
     assert!(
         review["needs_yes"] == true && review["effects"].to_string().contains("cannot be undone"),

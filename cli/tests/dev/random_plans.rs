@@ -72,16 +72,16 @@ fn apply_harmless_plans(user: &User, seed: u64) -> (usize, usize) {
     let (mut applied, mut partitions) = (0, 1);
     for _ in 0..PLANS_PER_SEED {
         let file = random_file(&mut partitions, &mut random);
+        let path = user.file("plan.yaml", &file);
         let apply = |options: &[&str]| {
-            user.run_with_input(
-                &[&["apply", "-", "--prune", "--command-config", &login], options].concat(),
-                &file,
-            )
+            let output =
+                user.kr(&[&["apply", &path, "--prune", "--command-config", &login], options].concat());
+            (output.status.code().unwrap(), crate::page(&output))
         };
         let (code, said) = apply(&["--dry-run"]);
         let is_harmful = |line: &str| {
             // The user asks for the loss of access with a deny ACL or a removal, so that is an effect.
-            let takes_access = line.contains(" loses ") || line.contains("add: deny ");
+            let takes_access = line.contains(" loses ") || line.contains("+ ACL deny ");
             takes_access || line.starts_with("warning") || line.contains("will be rejected")
         };
         if code != 0 || said.lines().any(is_harmful) {

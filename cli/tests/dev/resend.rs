@@ -269,7 +269,7 @@ fn user_with_partial_rights_sends_the_permitted_records() {
 fn preview_shows_the_records_that_a_condition_selects() {
     let (user, _) = start("");
     write(&user, "dead", (0..4).map(|number| letter("orders", number)));
-    let preview = text(&user.kr(&words("resend dead --where value==2 --dry-run")).stderr);
+    let preview = crate::page(&user.kr(&words("resend dead --where value==2 --dry-run")));
     assert!(preview.contains("--where leaves out 3 records"), "{preview}");
     assert!(preview.contains(r#"includes record 0:2 with key null and value "2""#), "{preview}");
 }

@@ -24,7 +24,7 @@ fn cluster(ages: &[i64]) -> User {
 /// Resets the group `g` quietly, and returns its new offset with the messages.
 fn reset(user: &User, to: &str) -> (String, String) {
     let output = user.kr(&["group", "reset", "g", "-t", "t", "--to", to, "--yes", "-q"]);
-    (user.done(&words("offset export g")).trim().replace("g,t,0,", ""), text(&output.stderr))
+    (user.done(&words("offset export g")).trim().replace("t,0,", ""), text(&output.stderr))
 }
 
 #[test]

@@ -39,7 +39,7 @@ fn undo_names_the_steps_after_a_failure_and_can_be_repeated() {
 
     user.done(&words("topic delete a_b --yes"));
     user.done(&words(&undo));
-    assert!(user.done(&words("topic config get keep")).contains("172800000"));
+    assert!(user.done(&words("topic config get keep")).contains("2d"));
 }
 
 #[test]
@@ -82,7 +82,7 @@ fn deleted_topic_does_not_keep_the_configs_and_replicas_of_others() {
         let (code, said) = user.fails(&words(&undo));
         assert!(code == 1 && said.contains("cannot restore topic \"gone\""), "{said}");
     }
-    assert!(user.done(&words("topic config get keep")).contains("172800000"));
+    assert!(user.done(&words("topic config get keep")).contains("2d"));
     assert_eq!(user.item(&words("topic list keep"))["replication_factor"], 1);
 }
 
@@ -94,7 +94,7 @@ fn undo_commits_the_log_start_if_the_old_offset_has_left_the_log() {
     user.done(&words("group create g -t t --to 2"));
     let undo = undo_of(&user, &words("group reset g -t t --to 7 --yes"));
     user.done(&words("topic trim t --to 2 --yes"));
-    let said = text(&user.kr(&words(&format!("{undo} --dry-run"))).stderr);
+    let said = crate::page(&user.kr(&words(&format!("{undo} --dry-run"))));
     assert!(said.contains("reads 5 records again") && !said.contains("warning"), "{said}");
 
     user.done(&words("topic trim t --to 4 --yes"));

@@ -82,10 +82,10 @@ fn cancellation_after_a_kill_restores_the_order_and_names_the_undo_of_the_rest()
     run.kill().unwrap();
     run.wait().unwrap();
 
-    let unknown = text(&elsewhere(&user, &words("reassign cancel --all --dry-run")).stderr);
+    let unknown = crate::page(&elsewhere(&user, &words("reassign cancel --all --dry-run")));
     assert!(unknown.contains("may give 1 partition another preferred leader"), "{unknown}");
     let unknown =
-        text(&elsewhere(&user, &["reassign", "run", &user.file("plan.json", PLAN), "--dry-run"]).stderr);
+        crate::page(&elsewhere(&user, &["reassign", "run", &user.file("plan.json", PLAN), "--dry-run"]));
     assert!(unknown.contains("an undo of this run may give 1 partition another"), "{unknown}");
     let said = text(&user.kr(&words("reassign cancel --all --yes")).stderr);
     assert!(!said.contains("preferred leader"), "{said}");
@@ -108,7 +108,7 @@ fn undo_of_a_resumed_run_takes_back_the_whole_plan_with_its_throttle() {
     end_fault(&user);
     user.done(&words("wait --for reassign=done"));
 
-    let review = |option| text(&user.kr(&words(&format!("undo last --dry-run {option}"))).stderr);
+    let review = |option| crate::page(&user.kr(&words(&format!("undo last --dry-run {option}"))));
     assert!(review("-v").contains("throttled to 977 KiB/s"), "{}", review("-v"));
     assert!(review("--throttle 2MiB/s").contains("throttled to 2.00 MiB/s"));
     assert!(!review("--no-throttle").contains("throttled to"));
@@ -219,7 +219,7 @@ fn change_names_its_context_only_if_there_are_others() {
     let names_context = |topic: &str| {
         ["", " --dry-run", " --yes"].map(|option| {
             let output = user.kr(&words(&format!("topic delete {topic} -c dev{option}")));
-            text(&output.stderr).contains("in context \"dev\"")
+            crate::page(&output).contains("in context \"dev\"")
         })
     };
 
@@ -298,7 +298,7 @@ fn undo_reports_the_log_directories_that_it_leaves() {
     let entry = format!(r#"{{"topic":"first","partition":0,"replicas":[1],"log_dirs":[{directory}]}}"#);
     let plan = user.file("plan.json", &format!(r#"{{"version":1,"partitions":[{entry}]}}"#));
 
-    let review = text(&user.kr(&["reassign", "run", &plan, "--dry-run"]).stderr);
+    let review = crate::page(&user.kr(&["reassign", "run", &plan, "--dry-run"]));
     assert!(review.contains("an undo does not restore log directories"), "{review}");
     user.done(&["reassign", "run", &plan, "--yes"]);
 

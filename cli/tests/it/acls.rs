@@ -139,9 +139,10 @@ fn add_reports_each_failure_and_skips_existing_acls() {
     let args = ["acl", "add", "--allow", "a", "--op", "read", "-t", "t", "-t", "u", "-t", "forbidden"];
     insta::assert_snapshot!(kr_on(&cluster, &args).page(), @r#"
     [exit 1]
-    PRINCIPAL  PERMISSION  OPERATION  RESOURCE  NAME  PATTERN  HOST  OUTCOME
-    User:a     allow       read       topic     t     literal  *     exists
-    User:a     allow       read       topic     u     literal  *     added
+    Created 1 ACL
+
+    + ACL allow User:a read on topic "u"
+    = ACL allow User:a read on topic "t"  exists
     [stderr]
     error: cannot add the ACL: allow User:a read on topic "forbidden": the request contradicts itself or the protocol (INVALID_REQUEST)
     "#);
@@ -156,11 +157,9 @@ fn dry_run_sends_no_write() {
     let ran = kr_on(&cluster, &["acl", "add", "--deny", "b", "--op", "all", "-t", "t", "--dry-run"]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 0]
-    PRINCIPAL  PERMISSION  OPERATION  RESOURCE  NAME  PATTERN  HOST  OUTCOME
-    User:b     deny        all        topic     t     literal  *     would be added
-    [stderr]
-    would add 1 ACL:
-      add: deny User:b all on topic "t"
+    Would add 1 ACL
+
+    + ACL deny User:b all on topic "t"
     "#);
     assert_eq!(kr_on(&cluster, &["acl", "rm", "--principal", "a", "--dry-run"]).code, 0);
     assert_eq!((cluster.count(30), cluster.count(31)), (0, 0));

@@ -40,9 +40,9 @@ fn run_counting(cluster: &FakeCluster, args: &[&str], input: &str) -> (Ran, usiz
 #[test]
 fn apply_requests_only_the_topics_that_the_file_names() {
     for (file, expected) in [
-        ("[{name: new, partitions: 2}]", "created"),
-        ("[{name: orders, configs: {retention.ms: -1}}]", "updated"),
-        ("[{name: orders, partitions: 5}]", "updated"),
+        ("[{name: new, partitions: 2}]", "Created"),
+        ("[{name: orders, configs: {retention.ms: -1}}]", "Changed"),
+        ("[{name: orders, partitions: 5}]", "Changed"),
         ("[{name: pay.in, partitions: 1}]", "no changes"),
         ("scope: {topics: [orders, pay.in]}\ntopics: [{name: orders}]", "not in the files: 1 topic"),
     ] {

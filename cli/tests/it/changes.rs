@@ -158,7 +158,7 @@ fn changes_are_journalled_and_can_be_undone_once() {
     assert_eq!((&entry["outcome"], &entry["undoable"]), (&"done".into(), &true.into()));
 
     let shown = desk.kr(&["undo", "last", "--dry-run"]);
-    assert!(shown.stdout.contains("deleted with all its records"), "{}", shown.stdout);
+    assert!(shown.stdout.contains("- new  2 partitions"), "{}", shown.stdout);
     assert_eq!(desk.kr(&["undo", "LAST_ID"]).code, 6);
     assert!(desk.has("new"));
     let ran = desk.kr(&["undo", entry["id"].as_str().unwrap(), "--yes"]);

@@ -58,18 +58,8 @@ fn contexts_are_listed_chosen_and_used() {
           "partitions": 1,
           "replication_factor": 1,
           "under_replicated": 0,
-          "under_min_isr": null,
-          "at_min_isr": null,
           "offline": 0,
-          "records_at_most": null,
-          "leader_bytes": null,
-          "replica_bytes": null,
-          "overrides": null,
           "reassigning": 0,
-          "last_write_ms": null,
-          "written": null,
-          "groups": null,
-          "groups_complete": null,
           "highest_replication_factor": null
         }
       ],

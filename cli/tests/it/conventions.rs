@@ -51,7 +51,7 @@ fn config_change_previews_old_and_new_values() {
     let setting = Setting { stdin: b"no\n".to_vec(), is_terminal: true, ..Setting::clean() };
     let ran = kr_with(&cluster, setting, &["topic", "config", "set", "orders", "retention.ms=2000"]);
     assert_eq!(ran.code, 6, "{}", ran.stderr);
-    assert!(ran.stderr.contains("retention.ms") && ran.stderr.contains("2000"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("retention.ms 1s (default) -> 2s"), "{}", ran.stderr);
     assert_eq!(cluster.writes(), []);
 }
 

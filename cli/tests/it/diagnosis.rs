@@ -156,7 +156,12 @@ fn diff_does_not_call_a_hidden_topic_absent() {
     let (left, right) = (cluster(ALL, |_| None), cluster(HIDES_SECRET, |_| None));
     left.state().add_topic("secret", 1);
     let ran = diff(&left, &right, &["--section", "topics"]);
-    assert_eq!((ran.code, ran.stdout.as_str()), (5, ""), "{}", ran.page());
+    assert_eq!(
+        (ran.code, ran.stdout.as_str()),
+        (5, "From left to right: not everything could be compared\n"),
+        "{}",
+        ran.page()
+    );
     left.state().topics.remove("secret");
     left.state().add_topic("only-left", 1);
     assert_eq!(diff(&left, &right, &["--section", "topics", "-o", "name"]).stdout, "topics/only-left\n");

@@ -31,7 +31,7 @@ fn clusters_with_the_same_topics_do_not_differ() {
         });
     }
     let ran = diff(&clusters[0], &clusters[1], &["--section", "topics,configs,groups,features"]);
-    assert_eq!(ran.page(), "[exit 0]\nno differences\n");
+    assert_eq!(ran.page(), "[exit 0]\nFrom left to right: no differences\n");
 }
 
 #[test]
@@ -45,7 +45,7 @@ fn diff_ignores_defaults_and_keys_of_newer_versions() {
     }
     clusters[1].state().config_defaults.insert("key.of.a.newer.version".to_owned(), "1".to_owned());
     let ran = diff(&clusters[0], &clusters[1], &["--section", "configs"]);
-    assert_eq!(ran.page(), "[exit 0]\nno differences\n");
+    assert_eq!(ran.page(), "[exit 0]\nFrom left to right: no differences\n");
     let set = |cluster: &FakeCluster| {
         let mut state = cluster.state();
         let configs = &mut state.topics.get_mut("orders").unwrap().configs;
@@ -99,7 +99,7 @@ fn every_difference_has_a_row_and_exits_with_3() {
 fn unsupported_section_fails_only_if_requested() {
     let (left, right) = (FakeCluster::start(1), FakeCluster::start(1));
     let ran = diff(&left, &right, &[]);
-    assert_eq!((ran.code, ran.stdout.as_str()), (0, "no differences\n"));
+    assert_eq!((ran.code, ran.stdout.as_str()), (0, "From left to right: no differences\n"));
     assert!(ran.stderr.contains("quotas were not compared: left: "), "{}", ran.stderr);
     let ran = diff(&left, &right, &["--section", "quotas"]);
     assert_eq!(ran.code, 1, "{}", ran.stderr);

@@ -76,7 +76,7 @@ fn files_for_a_cluster_are_read_in_every_encoding() {
             "topic.properties",
             "# kept for a day\nretention.ms=86400000\n",
             &["topic", "config", "set", "orders", "--dry-run", "--file"],
-            "86400000",
+            "-> 1d",
         ),
         (
             "topics.yaml",
@@ -214,11 +214,9 @@ fn offsets_of_another_group_are_an_error() {
     let ran = kr_with(&cluster, setting, &["group", "reset", "other", "--to", "file:-", "--yes"]);
 
     assert_eq!(ran.code, 2);
-    for text in [
-        "has no offsets of group \"other\"",
-        "it contains those of billing",
-        "--columns topic,partition,offset",
-    ] {
+    for text in
+        ["has no offsets of group \"other\"", "it contains those of billing", "`kr offset export GROUP`"]
+    {
         assert!(ran.stderr.contains(text), "{}", ran.page());
     }
 }

@@ -61,13 +61,11 @@ fn reset_dry_run_shows_each_partition_and_sends_no_write() {
     let args = ["group", "reset", "billing", "--topic", "orders", "--to", "earliest", "--dry-run", "--utc"];
     insta::assert_snapshot!(kr_on(&cluster, &args).page(), @r#"
     [exit 0]
-    GROUP    TOPIC   PARTITION  BEFORE  AFTER  READ AGAIN  SKIPPED  TIME AFTER                 OUTCOME
-    billing  orders          0       1      0           1        0  2023-11-14 22:13:20+00:00  would be set
-    billing  orders          1       2      0           2        0  2023-11-14 22:13:20+00:00  would be set
-    [stderr]
-    would reset the offsets of group "billing" in 2 partitions, after a confirmation or with --yes:
-      billing orders-0: 1 -> 0, reads 1 record again, continues at 2023-11-14 22:13:20+00:00
-      billing orders-1: 2 -> 0, reads 2 records again, continues at 2023-11-14 22:13:20+00:00
+    Would reset the offsets of group "billing" in 2 partitions, after a confirmation or with --yes
+
+    ~ offset billing orders-0  1 -> 0, reads 1 record again, continues at 2023-11-14 22:13:20+00:00
+    ~ offset billing orders-1  2 -> 0, reads 2 records again, continues at 2023-11-14 22:13:20+00:00
+
       group billing is Empty
       in total, reads 3 records again and skips 0
     "#);
@@ -93,11 +91,14 @@ fn reset_asks_with_the_number_of_repeated_and_skipped_records() {
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 6]
     [stderr]
-    group "billing" skips up to 2 unread records
-    about to reset the offsets of group "billing" in 1 partition at broker-1,broker-2 (cluster fake-cluster):
-      billing orders-0: 1 -> 3, skips up to 2 records
+    About to reset the offsets of group "billing" in 1 partition at broker-1,broker-2 (cluster fake-cluster)
+
+    ~ offset billing orders-0  1 -> 3, skips up to 2 records
       group billing is Empty
       in total, reads 0 records again and skips up to 2
+
+    group "billing" skips up to 2 unread records
+
     error: did not reset the offsets of group "billing" in 1 partition: not confirmed
     "#);
     assert_eq!(writes(&cluster), 0);
@@ -179,8 +180,9 @@ fn reset_reports_each_partition_separately() {
     let ran = kr_on(&cluster, &args);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 1]
-    GROUP    TOPIC   PARTITION  BEFORE  AFTER  READ AGAIN  SKIPPED  OUTCOME
-    billing  orders          0       1      3           0        2  set
+    Changed 1 offset
+
+    ~ offset billing orders-0  1 -> 3, skips up to 2 records
     [stderr]
     group "billing" skips up to 3 unread records
     error: cannot set the offset of group "billing" in orders-1: this user needs Read on the topic (TOPIC_AUTHORIZATION_FAILED)
@@ -308,7 +310,7 @@ fn question_lists_the_invalid_names() {
     let ran = kr_with(&cluster, setting, &["group", "delete", "billing", "nope", "--no-color"]);
 
     assert_eq!((ran.code, writes(&cluster)), (6, 0), "{}", ran.page());
-    assert!(ran.stderr.contains("\n  error: cannot delete group \"nope\""), "{}", ran.page());
+    assert!(ran.stderr.contains("\nerror: cannot delete group \"nope\""), "{}", ran.page());
     assert!(!ran.stderr.contains("cannot be undone"), "{}", ran.page());
 }
 
@@ -317,7 +319,7 @@ fn question_lists_the_invalid_names() {
 fn exported_offsets_can_be_imported() {
     let cluster = cluster();
     let exported = kr_on(&cluster, &["offset", "export", "billing"]);
-    assert_eq!((exported.code, exported.stdout.as_str()), (0, "billing,orders,0,1\nbilling,orders,1,2\n"));
+    assert_eq!((exported.code, exported.stdout.as_str()), (0, "orders,0,1\norders,1,2\n"));
     kr_on(&cluster, &["group", "reset", "billing", "--all-topics", "--to", "latest", "-y"]);
     assert_eq!(committed(&cluster, "billing", 0), Some(3));
     let setting = Setting { stdin: exported.stdout.into_bytes(), ..Setting::clean() };
@@ -334,10 +336,10 @@ fn import(cluster: &FakeCluster, file: &str, groups: &[&str]) -> Ran {
 }
 
 #[test]
-fn export_in_every_format_is_imported_without_naming_the_group() {
+fn export_that_names_its_group_is_imported_without_arguments() {
     let cluster = cluster();
-    for format in ["table", "csv", "tsv", "json", "jsonl", "yaml"] {
-        let exported = run(&cluster, &format!("offset export billing -o {format}")).stdout;
+    for format in ["--prefix", "-o csv", "-o tsv", "-o json", "-o jsonl", "-o yaml"] {
+        let exported = run(&cluster, &format!("offset export billing {format}")).stdout;
         run(&cluster, "group reset billing --all-topics --to latest --yes");
 
         let ran = import(&cluster, &exported, &[]);
@@ -354,7 +356,7 @@ fn offsets_without_a_group_are_imported_only_into_a_named_one() {
         assert!(ran.stderr.contains("`kr offset import - GROUP"), "{}", ran.page());
     }
 
-    let exported = run(&cluster, "offset export billing -o csv --columns topic,partition,offset").stdout;
+    let exported = run(&cluster, "offset export billing").stdout;
     assert_eq!(import(&cluster, &exported, &["other"]).code, 0);
     assert_eq!(committed(&cluster, "other", 1), Some(2));
 }
@@ -410,8 +412,9 @@ fn groups_can_be_created_exported_and_deleted() {
     let ran = kr_on(&cluster, &["group", "delete", "fresh", "busy", "nobody", "-y"]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 1]
-    GROUP  TYPE     OFFSETS  OUTCOME
-    fresh  Classic        1  deleted
+    Deleted 1 group
+
+    - group fresh  Classic, Empty, offsets in 1 partition
     [stderr]
     error: cannot delete group "busy": it is Stable, 1 member is active: tester at /127.0.0.1
     error: cannot delete group "nobody": there is no such group (GROUP_ID_NOT_FOUND)
@@ -443,8 +446,8 @@ fn deletion_of_offsets_counts_the_unread_records() {
 
         for flag in ["--dry-run", "--yes"] {
             let ran = kr_on(&cluster, &["offset", "delete", "billing", "-t", "orders", flag]);
-            assert!(ran.code == 0 && ran.stderr.contains(warning), "{}", ran.page());
-            assert_eq!(ran.stderr.contains("warning"), !warning.is_empty(), "{}", ran.page());
+            assert!(ran.code == 0 && ran.page().contains(warning), "{}", ran.page());
+            assert_eq!(ran.page().contains("warning"), !warning.is_empty(), "{}", ran.page());
         }
     }
 }

@@ -75,9 +75,9 @@ fn reset(cluster: &FakeCluster, to: &str) -> Ran {
 fn reset_of_all_topics_includes_share_partitions_that_were_never_read() {
     let cluster = sharing([(1, 2), (-1, -1)]);
     let ran = reset(&cluster, "earliest");
-    assert!(ran.code == 0 && ran.stderr.contains("jobs-1: nothing -> 0"), "{}", ran.page());
+    assert!(ran.code == 0 && ran.stdout.contains("jobs-1  none -> 0"), "{}", ran.page());
     let ran = reset(&cluster, "+1");
-    assert!(ran.code == 0 && !ran.stderr.contains("jobs-1"), "{}", ran.page());
+    assert!(ran.code == 0 && !ran.page().contains("jobs-1"), "{}", ran.page());
 }
 
 #[test]
@@ -90,7 +90,7 @@ fn relative_reset_of_all_groups_skips_a_share_group_that_has_never_read() {
         assert!(page.contains("skipping 1 group") && !page.contains("jobs-0"), "{page}");
     }
     let page = reset("earliest");
-    assert!(page.contains("s jobs-0: nothing -> 0"), "{page}");
+    assert!(page.contains("s jobs-0  none -> 0"), "{page}");
 }
 
 #[test]
@@ -105,10 +105,10 @@ fn reset_of_a_share_group_warns_of_acknowledged_records_instead_of_counting() {
         page.contains("0 -> 1, skips up to 1 record") && page.contains("skips up to 2 records"),
         "{page}"
     );
-    assert_eq!(reset(&acknowledged, "current").stdout.matches("unchanged").count(), 1);
+    assert_eq!(reset(&acknowledged, "current").stdout.matches("~ offset").count(), 1);
 
     for ran in [reset(&acknowledged, "latest"), reset(&sharing([(0, 3), (1, 2)]), "+1")] {
-        assert!(ran.stderr.contains("in total") && !ran.stderr.contains("warning"), "{}", ran.page());
+        assert!(ran.stdout.contains("in total") && !ran.stderr.contains("warning"), "{}", ran.page());
     }
 }
 
@@ -126,5 +126,5 @@ fn member_of_a_group_with_the_consumer_protocol_can_be_removed() {
     });
     let remove = |id| kr_on(&cluster, &["group", "member", "remove", "g", "--member", id, "--dry-run"]);
     assert_eq!(remove("m").code, 0, "{}", remove("m").page());
-    assert!(remove("nobody").stderr.contains("the 1 others"));
+    assert!(remove("nobody").stdout.contains("the 1 others"));
 }

@@ -64,7 +64,7 @@ fn copies_get_the_final_replication_factor() {
     settled.state().add_topic("big", 1);
     let addresses = [&moving, &settled].map(|cluster| cluster.bootstrap().remove(0));
     let diff = kr_on(&moving, &["diff", &addresses[0], &addresses[1], "--section", "topics"]);
-    assert_eq!(diff.page(), "[exit 0]\nno differences\n");
+    assert!(diff.code == 0 && diff.page().ends_with(": no differences\n"), "{}", diff.page());
     let (sender, requested) = std::sync::mpsc::channel();
     moving.script(move |seen, _| {
         if let RequestKind::CreateTopics(create) = request(seen) {

@@ -327,7 +327,10 @@ fn diff_warns_if_its_scope_may_have_hidden_topics() {
     assert_eq!(diff("orders*").stderr, "");
     for scope in ["*", "billing.*", "order*"] {
         let ran = diff(scope);
-        assert_eq!((ran.code, ran.stdout.as_str()), (0, "no differences in the parts that could be read\n"));
+        assert_eq!(
+            (ran.code, ran.stdout.as_str()),
+            (0, "At broker-1: no differences in the parts that could be read\n")
+        );
         assert!(ran.stderr.starts_with("warning: "), "{}", ran.page());
     }
 }

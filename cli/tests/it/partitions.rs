@@ -31,13 +31,11 @@ fn preferred_leaders_are_elected_if_necessary() {
     };
     insta::assert_snapshot!(elect(&["--dry-run"]).page(), @"
     [exit 0]
+    Would elect preferred leaders of 2 partitions
+
     TOPIC   PARTITION  LEADER BEFORE  LEADER  OUTCOME
     orders          0              2       1  would be elected
     orders          1              2       1  would be elected
-    [stderr]
-    would elect preferred leaders of 2 partitions:
-      orders-0: leader 2 -> 1
-      orders-1: leader 2 -> 1
     ");
     assert_eq!(cluster.count(ELECT_LEADERS), 0);
     let ran = elect(&[]);

@@ -263,7 +263,7 @@ async fn deletion_of_a_topic_is_journalled() {
     screen.press("4 / o r d e r s enter ! G enter");
     screen.shows("type orders to confirm").await;
     screen.shows("Delete 1 topic ").await;
-    screen.shows("would be deleted").await;
+    screen.shows("- orders  3 partitions").await;
     let review = screen.text();
     assert!(!review.contains("dry") && !review.contains("--yes"), "{review}");
 
@@ -367,7 +367,7 @@ async fn topic_is_created_grown_and_configured_through_forms() {
     screen.shows(" Done ").await;
     screen.until("the topic", |screen| screen.cluster_state().topic("events").is_some()).await;
     screen.press("esc 4 / e v e n t s enter d");
-    for (key, text, result) in [("a", "+3", "partitions 5"), ("=", "retention.ms=2h", "7200000 (2h)")] {
+    for (key, text, result) in [("a", "+3", "partitions 5"), ("=", "retention.ms=2h", "2h")] {
         screen.press(key);
         screen.write(text);
         screen.press("enter");

@@ -45,9 +45,11 @@ fn topic_names_are_literal_and_regex_matches_whole_names() {
     assert_eq!((ran.code, ran.stderr.as_str()), (0, "matched no topics\n"));
     let ran = kr_on(&cluster, &["topic", "delete", ".*", "--regex", "--dry-run", "-o", "name"]);
     assert_eq!(ran.stdout, "orders\norders-dlq\npay.ments\n");
-    assert_eq!(
-        ran.stderr.split("would delete").next().unwrap(),
-        "matched 3 topics: orders, orders-dlq, pay.ments\nwarning: deletes topic \"orders\" with at most 3 records\n"
+    assert!(ran.stderr.starts_with("Would delete 3 topics"), "{}", ran.page());
+    assert!(
+        ran.stderr.ends_with("\nwarning: deletes topic \"orders\" with at most 3 records\n"),
+        "{}",
+        ran.page()
     );
     assert_eq!(writes(&cluster), 0);
     let ran = kr_on(&cluster, &["topic", "delete", "orders-.*", "--regex", "--yes", "-o", "name"]);
@@ -117,21 +119,24 @@ fn config_set_changes_single_keys_and_verifies_them() {
     let change = |args: &[&str]| kr_on(&cluster, &[&["topic", "config"], args].concat());
     insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=compact", "--yes"]).page(), @r#"
     [exit 0]
-    TOPIC   CONFIG          BEFORE            AFTER           OUTCOME
-    orders  cleanup.policy  delete (default)  delete,compact  changed
+    Changed 1 topic
+
+    ~ orders  cleanup.policy delete (default) -> delete,compact
     [stderr]
     warning: cleanup.policy of topic "orders": older records will be deleted
     warning: cleanup.policy of topic "orders": new records without a key will be rejected
     "#);
     insta::assert_snapshot!(change(&["subtract", "orders", "cleanup.policy=delete"]).page(), @"
     [exit 0]
-    TOPIC   CONFIG          BEFORE          AFTER    OUTCOME
-    orders  cleanup.policy  delete,compact  compact  changed
+    Changed 1 topic
+
+    ~ orders  cleanup.policy delete,compact -> compact
     ");
     insta::assert_snapshot!(change(&["unset", "orders", "cleanup.policy", "--yes"]).page(), @r#"
     [exit 0]
-    TOPIC   CONFIG          BEFORE   AFTER             OUTCOME
-    orders  cleanup.policy  compact  delete (default)  changed
+    Changed 1 topic
+
+    ~ orders  cleanup.policy compact -> delete (default)
     [stderr]
     warning: cleanup.policy of topic "orders": older records will be deleted
     "#);
@@ -139,8 +144,7 @@ fn config_set_changes_single_keys_and_verifies_them() {
     assert_eq!((cluster.count(INCREMENTAL_ALTER_CONFIGS), cluster.count(ALTER_CONFIGS)), (3, 0));
     insta::assert_snapshot!(change(&["append", "orders", "cleanup.policy=delete"]).page(), @"
     [exit 0]
-    TOPIC   CONFIG          BEFORE            AFTER             OUTCOME
-    orders  cleanup.policy  delete (default)  delete (default)  unchanged
+    Nothing to change
     ");
     assert_eq!(cluster.count(INCREMENTAL_ALTER_CONFIGS), 3);
 }
@@ -155,12 +159,11 @@ fn config_that_deletes_records_requires_yes() {
     let ran = set(&["--dry-run"]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 0]
-    TOPIC   CONFIG        BEFORE         AFTER  OUTCOME
-    orders  retention.ms  100 (default)  5      would be changed
+    Would change 1 config of orders, after a confirmation or with --yes
+
+    ~ orders  retention.ms 100 (default) -> 5
     [stderr]
     warning: retention.ms of topic "orders": older records will be deleted (3 at present)
-    would change 1 config of orders, after a confirmation or with --yes:
-      orders: retention.ms: 100 (default) -> 5
     "#);
     assert!(cluster.state().topics["orders"].configs.is_empty());
     assert_eq!(set(&["--yes"]).code, 0);
@@ -196,17 +199,17 @@ fn set_rf_drops_dead_replicas_first() {
         partition.leader = 1;
     }
     drop(state);
-    insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2", "--yes"]).page(), @r#"
+    insta::assert_snapshot!(kr_on(&cluster, &["topic", "set-rf", "orders", "2", "--yes"]).page(), @"
     [exit 0]
-    TOPIC   PARTITION  FROM   TO   TO COPY  OUTCOME
-    orders          0  9,1,2  2,1        -  started
-    orders          1  9,1,2  1,2        -  started
+    Changed 1 topic
+
+    ~ orders  replication factor 3 -> 2
     [stderr]
     note: the planned leader is not elected for 1 partition: this command does not wait for the moves; later, run `kr partition leaders elect --preferred --topic orders`
     note: broker 9 is down, so the plan takes partitions from it; if it will return, plan again then
     note: broker 2 only follows now, and becomes a leader; if it was demoted, use --exclude-broker 2
     warning: afterwards, topic orders: replication factor equals min.insync.replicas (replication factor 2, min.insync.replicas 2; check P07)
-    "#);
+    ");
     let ran = kr_on(&cluster, &["topic", "set-rf", "orders", "1", "--dry-run"]);
     assert_eq!(ran.code, 0);
     assert!(ran.stderr.contains("fewer replicas than min.insync.replicas"), "{}", ran.stderr);
@@ -232,7 +235,7 @@ fn partitions_are_added_with_a_warning_and_cannot_be_removed() {
     let cluster = cluster();
     let add = |args: &[&str]| kr_on(&cluster, &[&["topic", "add-partitions", "orders"], args].concat());
     let ran = add(&["4", "--dry-run"]);
-    assert!(ran.stderr.contains("existing keys may move to other partitions"), "{}", ran.page());
+    assert!(ran.stderr.contains("existing keys of orders may move to other partitions"), "{}", ran.page());
     assert_eq!(cluster.state().topics["orders"].partitions.len(), 2);
     assert_eq!(add(&["4"]).code, 0);
     assert_eq!(cluster.state().topics["orders"].partitions.len(), 4);
@@ -276,12 +279,9 @@ fn trim_deletes_only_the_displayed_records() {
     let trim = |args: &[&str]| kr_on(&cluster, &[&["topic", "trim", "orders"], args].concat());
     insta::assert_snapshot!(trim(&["--to", "end", "--dry-run"]).page(), @"
     [exit 0]
-    TOPIC   PARTITION  START BEFORE  START  END  RECORDS  OUTCOME
-    orders          0             0      3    3        3  would be deleted
-    orders          1             0      0    0        0  unchanged
-    [stderr]
-    would delete up to 3 records of 1 partition, after a confirmation or with --yes:
-      orders-0: deletes 3 of 3 records, from 0 to 3
+    Would delete up to 3 records of 1 partition, after a confirmation or with --yes
+
+    ~ orders-0  log start 0 -> 3, deletes 3 of 3 records
     ");
     assert_eq!(trim(&["--to", "2", "-p", "0"]).code, 6);
     assert_eq!(writes(&cluster), 0);
@@ -361,10 +361,10 @@ fn throttle_is_removed_after_a_change_of_replicas() {
     let args = ["topic", "set-rf", "orders", "1", "--throttle", "1MiB/s", "--yes"];
     let ran = kr_on(&cluster, &args);
     assert_eq!(ran.code, 0, "{}", ran.page());
-    assert!(ran.stdout.contains("done"), "{}", ran.stdout);
+    assert!(ran.stdout.contains("3 -> 1") && !ran.stderr.contains("being copied"), "{}", ran.stdout);
     // Removing replicas copies no data and needs no throttle; adding them does.
     assert!(cluster.state().broker_configs.is_empty());
-    let args = ["topic", "set-rf", "orders", "2", "--throttle", "1MiB/s", "--yes"];
+    let args = ["topic", "set-rf", "orders", "2", "--throttle", "1MiB/s", "--yes", "-o", "wide"];
     let ran = kr_on(&cluster, &args);
     assert_eq!((ran.code, ran.stdout.matches("done").count()), (0, 2), "{}", ran.page());
     let state = cluster.state();

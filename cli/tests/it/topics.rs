@@ -76,18 +76,8 @@ fn list_shows_health_and_hides_internal_topics() {
           "partitions": 1,
           "replication_factor": 3,
           "under_replicated": 0,
-          "under_min_isr": null,
-          "at_min_isr": null,
           "offline": 1,
-          "records_at_most": null,
-          "leader_bytes": null,
-          "replica_bytes": null,
-          "overrides": null,
           "reassigning": 0,
-          "last_write_ms": null,
-          "written": null,
-          "groups": null,
-          "groups_complete": null,
           "highest_replication_factor": null
         }
       ],
@@ -186,8 +176,9 @@ fn create_reports_each_topic() {
     let ran = kr_on(&cluster, &["topic", "create", "new", "orders", "-p", "6", "-C", "retention.ms=1"]);
     insta::assert_snapshot!(ran.page(), @r#"
     [exit 1]
-    TOPIC  PARTITIONS  REPLICATION FACTOR  OUTCOME
-    new             6                   3  created
+    Created 1 topic
+
+    + new  6 partitions, 3 replicas, retention.ms 1
     [stderr]
     error: cannot create topic "orders": a topic with this name already exists (TOPIC_ALREADY_EXISTS)
     hint: to succeed if it already exists, use --if-not-exists
@@ -196,8 +187,9 @@ fn create_reports_each_topic() {
     let ran = kr_on(&cluster, &["topic", "create", "orders", "--if-not-exists"]);
     insta::assert_snapshot!(ran.page(), @"
     [exit 0]
-    TOPIC   PARTITIONS  REPLICATION FACTOR  OUTCOME
-    orders           3                   3  exists
+    Nothing to change
+
+    = orders  exists
     ");
 }
 
@@ -256,7 +248,7 @@ fn create_dry_run_is_validated_by_the_cluster() {
         "risk": "routine",
         "needs_yes": false,
         "effects": [
-          "creates new: 4 partitions, the default number of replicas"
+          "create new: 4 partitions, default replicas"
         ],
         "warnings": [],
         "refusals": [],
@@ -266,8 +258,8 @@ fn create_dry_run_is_validated_by_the_cluster() {
       "errors": []
     }
     [stderr]
-    would create 1 topic:
-      creates new: 4 partitions, the default number of replicas
+    Would create 1 topic
+    + new  4 partitions, 3 replicas
     "#);
     assert!(!cluster.state().topics.contains_key("new"));
 }
@@ -309,12 +301,10 @@ fn delete_in_a_terminal_asks_for_confirmation() {
     let (ran, exists) = answered("no\n");
     assert_eq!(ran.code, 6);
     assert!(
-        ran.stderr
-            .contains("\nabout to delete 1 topic at broker-1,broker-2,broker-3 (cluster fake-cluster):\n")
+        ran.stderr.contains("About to delete 1 topic at broker-1,broker-2,broker-3 (cluster fake-cluster)\n")
     );
     assert!(ran.stderr.ends_with("error: did not delete 1 topic: not confirmed\n"));
-    for expected in ["orders: 3 partitions, at most 2 records", "last written", "no groups", "no idempotent"]
-    {
+    for expected in ["- orders  3 partitions", "last written", "with at most 2 records"] {
         assert!(ran.stderr.contains(expected), "{expected}: {}", ran.stderr);
     }
     assert!(exists);

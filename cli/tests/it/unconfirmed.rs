@@ -44,7 +44,7 @@ fn state_is_read_from_a_broker_that_is_up_to_date() {
     let ran = diff(&cluster);
     assert!(ran.code == 3 && ran.stdout.contains("retention.ms") && ran.stderr.is_empty(), "{}", ran.page());
     let ran = through_first(&cluster, &["export", "--section", "topics"]);
-    assert!(ran.stdout.contains("1000"), "{}", ran.page());
+    assert!(ran.stdout.contains("retention.ms: 1s"), "{}", ran.page());
 }
 
 #[test]
@@ -52,7 +52,11 @@ fn nothing_is_confirmed_if_no_broker_is_up_to_date() {
     const REASON: &str = "no broker confirms in time that it is up to date";
     let cluster = cluster_with_outdated(&[1, 2, 3]);
     let ran = diff(&cluster);
-    assert!(ran.code == 4 && ran.stdout.is_empty() && ran.stderr.contains(REASON), "{}", ran.page());
+    assert!(
+        ran.code == 4 && !ran.stdout.contains("no differences") && ran.stderr.contains(REASON),
+        "{}",
+        ran.page()
+    );
     for (args, code) in [
         (&["export", "--section", "topics"][..], 0),
         (&["wait", "--for", "topic=t", "--timeout", "1s"], 3),
@@ -86,7 +90,8 @@ fn zookeeper_mode_and_a_denied_quorum_cause_no_doubt() {
         }
     });
     for cluster in [denied, zookeeper] {
-        assert_eq!(diff(&cluster).page(), "[exit 0]\nno differences\n");
+        let ran = diff(&cluster);
+        assert!(ran.code == 0 && ran.page().ends_with(": no differences\n"), "{}", ran.page());
     }
 }
 

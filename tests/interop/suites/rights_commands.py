@@ -221,7 +221,7 @@ explain --group team.app --interval 10ms
 offset export team.app
 group clone team.app team.twin
 group delete team.twin --yes
-export --topic team.*
+export team. --prefix
 apply {folder}/team.yaml --yes
 diff {folder}/team.yaml
 copy team. --prefix --to-archive {folder}/team.kra

@@ -107,14 +107,10 @@ impl Item for ResourceConfigRow {
         ("ENTITY", |row| Cell::text(&row.entity)),
         ("CONFIG|KEY", |row| Cell::text(&row.key)),
         ("VALUE", |row| {
-            Cell::text(match (&row.value, row.sensitive) {
-                (_, true) => "(secret)",
-                (Some(value), _) => value,
-                (None, _) => "-",
-            })
+            if row.sensitive { Cell::text("(secret)") } else { Cell::config(&row.key, row.value.as_deref()) }
         }),
         ("SOURCE", |row| Cell::text(row.source)),
-        ("FALLBACK|OTHERWISE", |row| Cell::text_or_dash(row.otherwise.as_deref())),
+        ("FALLBACK|OTHERWISE", |row| Cell::config(&row.key, row.otherwise.as_deref())),
     ];
     const IF_EMPTY: &str = "no overrides; use --all to show defaults";
 
@@ -166,5 +162,5 @@ pub async fn run(
             configs.into_iter().filter(is_wanted).map(|config| ResourceConfigRow::of(&target, config)),
         );
     }
-    context.show(&report)
+    context.show_list(report)
 }

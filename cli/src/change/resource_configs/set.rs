@@ -51,6 +51,7 @@ impl ConfigChangeRow for ConfigSetRow {
 
 impl Item for ConfigSetRow {
     const KIND: &'static str = "kr.config.set/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("ENTITY", |row| Cell::text(&row.entity)),
         ("CONFIG|KEY", |row| Cell::text(&row.key)),

@@ -2,6 +2,7 @@
 //! locks out other principals.
 
 use kr_client::admin::{Acl, AclFilter};
+use kr_ops::review::row::{ACL, ReviewRow, Sign, Subject};
 
 use super::file::read_acls;
 use super::rules::RuleArgs;
@@ -58,15 +59,22 @@ struct AclAddRow {
     acl: AclRow,
     /// True if the ACL already existed.
     existed: bool,
+    #[serde(skip)]
+    subject: Subject,
 }
 
 impl Item for AclAddRow {
     const KIND: &'static str = "kr.acl.add/v1";
+    const IS_IN_REVIEW: bool = true;
     fn write(items: &[Self], page: &mut Page) {
         let mut table = AclRow::table(items.iter().map(|row| &row.acl));
         let outcome = |row: &Self| if row.existed { Cell::text("exists") } else { Cell::done("added") };
         table.add_column("OUTCOME", items.iter().map(outcome).collect());
         page.table(&table);
+    }
+
+    fn kept_row(&self) -> Option<ReviewRow> {
+        self.existed.then(|| ReviewRow::new(Sign::Keep, self.subject.clone(), "exists"))
     }
 
     fn name(&self) -> String {
@@ -88,7 +96,8 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
     let client = context.client_to_change().await?;
     let known = client.list_acls(&AclFilter::default()).await?;
     let exists = |acl: &Acl| known.binary_search(acl).is_ok();
-    let row = |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl) };
+    let row =
+        |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl), subject: Subject::new(ACL, acl) };
     let mut report = Report::default();
     let fresh: Vec<Acl> = wanted.iter().filter(|acl| !exists(acl)).cloned().collect();
     let intent = Intent::from(Change::AddAcls(fresh));

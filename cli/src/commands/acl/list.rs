@@ -27,5 +27,5 @@ pub struct ListArgs {
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
     let acls = context.client().await?.list_acls(&AclFilter::default()).await?;
     let rows = args.filter.select(acls, Pattern::Any).iter().map(AclRow::of).collect();
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }

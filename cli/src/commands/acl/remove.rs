@@ -39,6 +39,7 @@ struct AclRemoveRow {
 
 impl Item for AclRemoveRow {
     const KIND: &'static str = "kr.acl.remove/v1";
+    const IS_IN_REVIEW: bool = true;
     fn write(items: &[Self], page: &mut Page) {
         let mut table = Table::of_items(items.iter().map(|row| &row.acl), AclRow::COLUMNS);
         table.add_column("OUTCOME", vec![Cell::done("removed"); items.len()]);

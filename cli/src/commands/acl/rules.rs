@@ -454,7 +454,7 @@ mod tests {
         );
         assert_eq!(
             rules("--allow a --op all --group g- --prefix --host 10.0.0.1").unwrap(),
-            ["allow User:a all on group \"g-\"... from 10.0.0.1"]
+            ["allow User:a all on group prefix \"g-\" from 10.0.0.1"]
         );
     }
 
@@ -547,7 +547,7 @@ mod tests {
     fn pattern_type_filters_without_a_name() {
         assert_eq!(
             found("--principal a --prefix", Pattern::Literal),
-            ["allow User:a read on topic \"ord\"..."]
+            ["allow User:a read on topic prefix \"ord\""]
         );
         assert_eq!(found("--principal a --pattern literal", Pattern::Any).len(), 2);
         assert_eq!(found("--principal a", Pattern::Literal).len(), 3);
@@ -561,11 +561,11 @@ mod tests {
         assert_eq!(found("--topic ord", Pattern::Literal), ["allow User:a write on topic \"ord\""]);
         assert_eq!(
             found("--topic ord --prefix", Pattern::Literal),
-            ["allow User:a read on topic \"ord\"..."]
+            ["allow User:a read on topic prefix \"ord\""]
         );
         assert_eq!(
             found("--topic orders --pattern applies", Pattern::Any),
-            ["allow User:a read on topic \"ord\"...", "deny User:a read on topic *"]
+            ["allow User:a read on topic prefix \"ord\"", "deny User:a read on topic *"]
         );
     }
 }

@@ -111,6 +111,7 @@ impl From<&Change> for ApplyRow {
 
 impl Item for ApplyRow {
     const KIND: &'static str = "kr.apply/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("SECTION", |row| Cell::text(row.section)),
         ("NAME", |row| Cell::text(&row.name)),
@@ -118,8 +119,8 @@ impl Item for ApplyRow {
             Cell::done(&format!("{}d", row.action)).styled_if(row.action == "delete", TextStyle::Bad)
         }),
         ("KEY", |row| Cell::text_or_dash(row.key.as_deref())),
-        ("BEFORE", |row| Cell::text_or_dash(row.before.as_deref())),
-        ("AFTER", |row| Cell::text_or_dash(row.after.as_deref())),
+        ("BEFORE", |row| Cell::config(row.key.as_deref().unwrap_or_default(), row.before.as_deref())),
+        ("AFTER", |row| Cell::config(row.key.as_deref().unwrap_or_default(), row.after.as_deref())),
     ];
     const IF_EMPTY: &str = "no changes";
 

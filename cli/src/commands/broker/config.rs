@@ -242,7 +242,7 @@ impl Item for Difference {
             &[
                 ("CONFIG", |(key, _)| Cell::text(key)),
                 ("BROKER", |(_, (broker, _))| Cell::number(broker)),
-                ("VALUE", |(_, (_, value))| Cell::text_or_dash(value.as_deref())),
+                ("VALUE", |(key, (_, value))| Cell::config(key, value.as_deref())),
             ],
         );
         page.table_or(&table, "no differences");

@@ -14,6 +14,7 @@ use kr_wire::ids::NodeId;
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 use crate::inputs::selection::exclusions::ExclusionArgs;
+use crate::inputs::selection::patterns::PatternArgs;
 use kr_ops::reassign::plan::Caveat;
 
 declare!("broker demote", selects: Cluster, needs: []);
@@ -26,6 +27,8 @@ pub struct DemoteArgs {
     brokers: Vec<BrokerSet>,
     #[command(flatten)]
     exclusions: ExclusionArgs,
+    #[command(flatten)]
+    patterns: PatternArgs,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -59,10 +62,10 @@ published!(DemotionRow, "broker demote");
 
 /// Runs `kr broker demote`.
 pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let exclusions = args.exclusions.read(args.patterns, context).await?;
     let client = context.client_to_change().await?;
     let brokers = BrokerSet::ids(&args.brokers);
     let topics = client.list_topics().await?;
-    let exclusions = Exclusions::from(&args.exclusions);
     check_selection(&client, &topics, &brokers, &exclusions)
         .map_err(|error| CliError::failed(error.to_string()).hint(error.hint()))?;
 

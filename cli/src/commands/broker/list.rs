@@ -140,7 +140,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
             rows.push(ListedBroker { broker, release });
         }
     }
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }
 
 /// Asks each broker, because they differ during a rolling upgrade. One that does not answer has no profile.

@@ -33,7 +33,7 @@ published!(MetricsSubscriptionRow, "client-metrics list");
 pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     let names = context.client().await?.list_client_metrics().await?;
     let rows = names.into_iter().map(|name| MetricsSubscriptionRow { name }).collect();
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }
 
 /// Runs `kr client-metrics describe`.

@@ -91,7 +91,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let failed = connectors.iter().find(|connector| connector.state == State::Failed);
     let failed = failed.map(|connector| operand(&connector.name));
-    let exit = context.show(&Report::of(connectors.into_iter().map(ConnectorRow::from).collect()))?;
+    let exit = context.show_list(Report::of(connectors.into_iter().map(ConnectorRow::from).collect()))?;
     if is_unmatched && let Some(name) = &args.pattern {
         context.note_unmatched("connector", name, Matching::Wildcard);
     }

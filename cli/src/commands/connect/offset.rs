@@ -91,7 +91,7 @@ async fn list(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> 
     rows.sort_by_cached_key(|row| {
         (row.partition["kafka_topic"].to_string(), row.partition["kafka_partition"].as_i64())
     });
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }
 
 async fn reset(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliError> {

@@ -40,5 +40,5 @@ published!(PluginRow, "connect plugins");
 pub async fn run(args: &PluginsArgs, context: &mut Context) -> Result<Exit, CliError> {
     let plugins = context.required_connect().await?.plugins(!args.all).await?;
     let rows = plugins.into_iter().map(|Plugin { class, kind, version }| PluginRow { class, kind, version });
-    context.show(&Report::of(rows.collect()))
+    context.show_list(Report::of(rows.collect()))
 }

@@ -9,6 +9,7 @@ use crate::commands::prelude::*;
 use crate::declaration::{EverydayOptions, OwnProperties};
 use crate::inputs::record_options::partitioner::PartitionerArg;
 use crate::inputs::record_options::schemas::{HEADING, RecordSchemaArgs};
+use crate::inputs::selection::patterns::PatternArgs;
 
 // Headings in the help.
 const READING: &str = "Reading";
@@ -32,15 +33,14 @@ const EVERYDAY: EverydayOptions = EverydayOptions(&[
 #[command(add = OwnProperties(&Formatter::PROPERTIES))]
 #[command(add = EVERYDAY)]
 pub struct ConsumeArgs {
-    /// Topics to read
+    /// Topics to read; a pattern matches those that exist at the start
     #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     pub(in crate::commands) names: Vec<String>,
     /// Same as TOPIC
     #[arg(short = 't', long = "topic", value_name = "TOPIC", hide = true, add = Names::TOPICS)]
     pub(in crate::commands) topics: Vec<String>,
-    /// Treat names as regular expressions that match whole names; topics created later are not included
-    #[arg(long, help_heading = READING)]
-    pub(in crate::commands) regex: bool,
+    #[command(flatten)]
+    pub(in crate::commands) patterns: PatternArgs,
     /// Only read these partitions, such as 0,2,4-7; may be repeated
     #[arg(
         short = 'p',
@@ -227,7 +227,7 @@ pub(in crate::commands) struct HabitArgs {
     #[arg(short = 'u', hide = true)]
     is_unbuffered: bool,
     /// Same as TOPIC with --regex
-    #[arg(long, hide = true, value_name = "PATTERN")]
+    #[arg(long, hide = true, value_name = "PATTERN", conflicts_with = "prefix")]
     pub(super) whitelist: Option<String>,
     /// Same as the property isolation.level
     #[arg(long, hide = true, value_name = "LEVEL", conflicts_with = "uncommitted")]

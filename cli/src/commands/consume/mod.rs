@@ -118,12 +118,12 @@ fn internal_layout(request: &ConsumeRequest) -> Result<RecordLayout, CliError> {
 
 /// Returns the topics with these names, or those that match the patterns.
 async fn find_topics(topics: &TopicNames, context: &mut Context) -> Result<Vec<Arc<str>>, CliError> {
-    let patterns = match topics {
+    let selection = match topics {
         TopicNames::Exact(names) => return Ok(names.iter().map(|name| Arc::from(name.as_str())).collect()),
-        TopicNames::Patterns(patterns) => patterns.clone(),
+        TopicNames::Patterns(patterns, meaning) => TopicSelection::of(patterns.clone(), *meaning),
     };
 
-    let found = TopicSelection::of(patterns, true, false).find(context, false).await?;
+    let found = selection.find(context, false).await?;
     if found.is_empty() {
         return Err(CliError::failed("no matching topics").hint(
             "a regular expression must match the whole name, such as `orders-.*`; see `kr topic list`",

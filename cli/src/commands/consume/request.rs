@@ -12,6 +12,7 @@ use super::reader::{Reader, ReaderOptions, Search, Verb};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::number;
 use crate::inputs::record_options::schemas::RecordSchemaArgs;
+use crate::inputs::selection::patterns::PatternArgs;
 
 /// Job of one run.
 #[derive(Debug)]
@@ -34,8 +35,7 @@ pub struct ConsumeRequest {
 #[derive(Debug)]
 pub enum TopicNames {
     Exact(Vec<String>),
-    /// Regular expressions that match whole names.
-    Patterns(Vec<String>),
+    Patterns(Vec<String>, PatternArgs),
 }
 
 impl ConsumeRequest {
@@ -96,7 +96,7 @@ impl ConsumeRequest {
 }
 
 fn topic_names(args: &ConsumeArgs, patterns: Vec<String>) -> Result<TopicNames, CliError> {
-    let has_patterns = args.regex || !patterns.is_empty();
+    let meaning = PatternArgs { regex: args.patterns.regex || !patterns.is_empty(), ..args.patterns };
     let names: Vec<String> = args.names.iter().chain(&args.topics).cloned().chain(patterns).collect();
     if names.is_empty() {
         let error = CliError::usage("name a topic: `kr consume TOPIC`");
@@ -105,5 +105,5 @@ fn topic_names(args: &ConsumeArgs, patterns: Vec<String>) -> Result<TopicNames, 
             None => error,
         });
     }
-    Ok(if has_patterns { TopicNames::Patterns(names) } else { TopicNames::Exact(names) })
+    Ok(if meaning.is_set() { TopicNames::Patterns(names, meaning) } else { TopicNames::Exact(names) })
 }

@@ -57,7 +57,7 @@ pub fn run(context: &mut Context) -> Result<Exit, CliError> {
     });
     let report = Report::of(rows.collect());
     let warnings = store.current.as_ref().map(|current| overrides::of_selection(current, context));
-    let exit = context.show(&report)?;
+    let exit = context.show_list(report)?;
     overrides::warn(warnings.unwrap_or_default(), context);
     Ok(exit)
 }

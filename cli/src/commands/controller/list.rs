@@ -86,5 +86,5 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
     }
 
     let rows = nodes.nodes.iter().filter(|node| node.is_controller()).map(ControllerRow::of).collect();
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }

@@ -183,6 +183,10 @@ impl Item for TopicCopy {
             (false, _) => Cell::done("extended"),
         }),
     ];
+
+    fn exceeds_review(&self) -> bool {
+        true
+    }
 }
 published!(TopicCopy, "copy");
 

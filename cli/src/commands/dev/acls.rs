@@ -44,7 +44,7 @@ pub struct AclsArgs {
     reset: bool,
 }
 
-published_as! { AclRow, AclRow::table:
+published_as! { AclRow, AclRow::table, is_in_review = false:
     /// An ACL that a client needed.
     LearnedAcl = "kr.dev.acls/v1", "dev acls", "no client has needed an ACL; super users need none";
 }

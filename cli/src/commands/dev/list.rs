@@ -108,5 +108,5 @@ pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
             }
         }
     }
-    context.show(&report)
+    context.show_list(report)
 }

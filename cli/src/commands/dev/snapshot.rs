@@ -307,7 +307,7 @@ fn list(snapshots: &Snapshots, context: &mut Context) -> Result<Exit, CliError> 
             Err(error) => report.failures.push(Failure::new("UNREADABLE", name, error.to_string())),
         }
     }
-    context.show(&report)
+    context.show_list(report)
 }
 
 fn delete(

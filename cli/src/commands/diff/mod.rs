@@ -1,22 +1,27 @@
-//! `kr diff`: compares two clusters with [`kr_ops::diff`]. [`mod@file`] compares a cluster with files.
+//! `kr diff`: compares a cluster with files ([`mod@file`]), or with another cluster ([`clusters`]).
 
+mod clusters;
 mod file;
 
 use std::path::Path;
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+use kr_ops::diff::ClusterDifference;
 use kr_ops::diff::compared_cluster::Section;
-use kr_ops::diff::{ClusterDifference, compare_clusters};
 
 use crate::commands::prelude::*;
+use crate::context::warnings::hidden_subjects;
 use crate::inputs::cluster_files::EnvFileArgs;
+use crate::inputs::selection::patterns::TopicFilter;
+use crate::output::change_summary::ChangeSummary;
 
 declare!("diff", selects: Cluster, needs: []);
 
 const EXAMPLES: &str = "\
 Examples:
   kr diff cluster.yaml -c prod
-  kr diff prod staging
+  kr diff cluster.yaml --env-file prod.env -c prod -o markdown
+  kr diff prod staging --topic billing. --prefix
   kr diff prod staging --section topics,configs
   kr diff prod localhost:9092 -o json";
 
@@ -36,13 +41,51 @@ pub struct DiffArgs {
     /// Only compare this part [default: everything that both clusters support]
     #[arg(long, value_parser = section_parser(), value_name = "SECTION", value_delimiter = ',')]
     section: Vec<Section>,
+    #[command(flatten)]
+    topics: TopicFilter,
+    /// Review the deletions of `kr apply --prune` too, with the records that they lose
+    #[arg(long)]
+    prune: bool,
     /// Include Kafka's internal topics
     #[arg(long)]
     include_internal: bool,
 }
 
+impl DiffArgs {
+    /// Returns the sections to compare; empty for all. A selection of topics leaves only the topics and their configs.
+    fn sections(&self) -> Result<Vec<Section>, CliError> {
+        const OF_TOPICS: [Section; 2] = [Section::Topics, Section::Configs];
+        if self.topics.is_empty() {
+            return Ok(self.section.clone());
+        }
+
+        if let Some(other) = self.section.iter().find(|section| !OF_TOPICS.contains(section)) {
+            return Err(CliError::usage(format!("--topic does not apply to --section {}", other.name())));
+        }
+        Ok(if self.section.is_empty() { OF_TOPICS.to_vec() } else { self.section.clone() })
+    }
+}
+
+/// Differences for programs, and for people.
+struct Comparison {
+    report: Report<ClusterDifference>,
+    summary: ChangeSummary,
+}
+
+/// Returns the verdict of a comparison without differences.
+fn no_differences(report: &Report<ClusterDifference>, context: &mut Context) -> &'static str {
+    if !report.failures.is_empty() {
+        "not everything could be compared"
+    } else if hidden_subjects(context).is_empty() {
+        "no differences"
+    } else {
+        "no differences in the parts that could be read"
+    }
+}
+
 impl Item for ClusterDifference {
     const KIND: &'static str = "kr.diff/v1";
+    const IS_IN_REVIEW: bool = true;
 
     fn write(items: &[Self], page: &mut Page) {
         if items.is_empty() {
@@ -59,8 +102,12 @@ impl Item for ClusterDifference {
                 &[
                     ("NAME", |row| Cell::text(&row.name)),
                     ("KEY", |row| Cell::text_or_dash(row.key.as_deref())),
-                    (&rows[0].left, |row| Cell::text_or_dash(row.left_value.as_deref())),
-                    (&rows[0].right, |row| Cell::text_or_dash(row.right_value.as_deref())),
+                    (&rows[0].left, |row| {
+                        Cell::config(row.key.as_deref().unwrap_or_default(), row.left_value.as_deref())
+                    }),
+                    (&rows[0].right, |row| {
+                        Cell::config(row.key.as_deref().unwrap_or_default(), row.right_value.as_deref())
+                    }),
                 ],
             ));
         }
@@ -94,7 +141,7 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
     let names: Vec<&str> = std::iter::once(&args.left).chain(&args.others).map(String::as_str).collect();
     let is_context = |name: &str| context.config.store.contexts.contains_key(name);
     let is_file = |name: &str| name == "-" || Path::new(name).exists() && !is_context(name);
-    let report = match names[..] {
+    let Comparison { report, summary } = match names[..] {
         [one] if is_context(one) && !Path::new(one).exists() => {
             return Err(CliError::usage(format!("specify a second cluster to compare with \"{one}\"")));
         }
@@ -103,20 +150,11 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
                 .hint("to compare a file with a context, use `kr diff FILE -c CONTEXT`"));
         }
         [left, right] if !is_file(left) && !is_file(right) => {
-            args.variables.refuse()?;
-            let clients = (context.client_of(left).await?, context.client_of(right).await?);
-            compare_clusters(
-                (left, right),
-                (&clients.0, &clients.1),
-                &args.section,
-                args.include_internal,
-                context,
-            )
-            .await
+            clusters::compare(left, right, args, context).await?
         }
         _ => file::compare(&names, args, context).await?,
     };
     let differs = !report.items.is_empty();
-    let exit = context.show(&report)?;
+    let exit = context.show_change(&report, &summary)?;
     Ok(if differs && exit == Exit::DONE { Exit::CONDITION } else { exit })
 }

@@ -3,13 +3,17 @@
 //! The file declares as its scope what was asked for, except for the internal topics of applications.
 
 use kr_client::admin::Listing;
+use kr_kafka::topic_name;
 use kr_ops::export::{Export, read};
 use kr_ops::manifest::{Scope, Section, Selector, write};
+use kr_ops::topic::lookup::missing_topics;
 use kr_text::list::{first_few, first_lines};
+use kr_text::shell::operand;
 
 use crate::commands::prelude::*;
 use crate::context::warnings::hidden_subjects;
 use crate::inputs::cluster_files::{NAMES_MAX, SectionArgs};
+use crate::inputs::selection::topics::TopicSelection;
 use crate::output::json;
 
 declare!("export", selects: Cluster, needs: [], covers: Visible);
@@ -18,7 +22,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr export > cluster.yaml
   kr export --section topics,acls
-  kr export --topic 'billing.*' --user 'billing-*' > billing.yaml";
+  kr export billing. --prefix --user 'billing-*' > billing.yaml";
 
 /// Maximum number of failures that are printed. The configs of every topic may be denied.
 const FAILURES_MAX: usize = 10;
@@ -26,12 +30,12 @@ const FAILURES_MAX: usize = 10;
 /// Arguments of `kr export`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("names", |names| names.help("Only export these topics and their ACLs; `-` reads them from standard input")))]
 pub struct ExportArgs {
     #[command(flatten)]
     sections: SectionArgs,
-    /// Only export these topics and their ACLs; * stands for any text; may be repeated
-    #[arg(long = "topic", value_name = "PATTERN", add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: TopicSelection,
     /// Only export these users with their ACLs and quotas; * stands for any text; may be repeated
     #[arg(long = "user", value_name = "PATTERN", add = Names::USERS)]
     users: Vec<String>,
@@ -64,13 +68,40 @@ impl ExportArgs {
         names_only_topics.then_some(Section::Acls)
     }
 
-    fn scope(&self) -> Scope {
+    /// Returns the selected topics in the notation of a scope. That has no regular expressions, so these become names.
+    async fn topic_wildcards(&self, context: &mut Context) -> Result<Vec<String>, CliError> {
+        let patterns = self.topics.pattern_args();
+        let names = Vec::from_iter(self.topics.patterns(context)?.into_iter().map(|(name, _)| name));
+        if patterns.regex && !names.is_empty() {
+            return patterns.names(&names, context).await;
+        }
+
+        if let Some(name) = names.iter().find(|name| name.contains('*')) {
+            let hint =
+                match name.strip_suffix('*').filter(|prefix| !prefix.is_empty() && !prefix.contains('*')) {
+                    Some(prefix) => format!("use `kr export {} --prefix`", operand(prefix)),
+                    None => "use --regex, in which .* stands for any text".to_owned(),
+                };
+            return Err(
+                CliError::usage(format!("\"{name}\" is not a topic name: * is not a wildcard")).hint(hint)
+            );
+        }
+        // A prefix may be a mere dot.
+        let is_checked = |name: &&String| !patterns.prefix || !name.trim_matches('.').is_empty();
+        if let Some(invalid) = names.iter().filter(is_checked).find_map(|name| topic_name::check(name).err())
+        {
+            return Err(CliError::usage(invalid.to_string()).hint("separate the names of topics with spaces"));
+        }
+        Ok(if patterns.prefix { names.into_iter().map(|prefix| prefix + "*").collect() } else { names })
+    }
+
+    fn scope(&self, topics: &[String]) -> Scope {
         let mut scope = Scope::all();
         if !self.topics.is_empty() || !self.users.is_empty() {
             scope.included.clear();
         }
         let mut include = |section, selector| scope.included.entry(section).or_default().push(selector);
-        for pattern in &self.topics {
+        for pattern in topics {
             include(Section::Topics, Selector::of(Section::Topics, pattern));
             include(Section::Acls, Selector::default().with("topic", pattern));
         }
@@ -90,16 +121,30 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         context.io.print_result(kr_ops::manifest::SCHEMA)?;
         return Ok(Exit::DONE);
     }
-    let scope = args.scope();
+    let topics = args.topic_wildcards(context).await?;
+    if topics.is_empty() && !args.topics.is_empty() && args.users.is_empty() {
+        // Standard input had no names.
+        return Ok(Exit::DONE);
+    }
+    let scope = args.scope(&topics);
     if scope.included.is_empty() {
         return Err(CliError::usage(
-            "nothing to export: --topic and --user do not apply to the selected sections",
+            "nothing to export: the topics and users do not apply to the selected sections",
         ));
     }
 
     let client = context.client_to_change().await?;
-    let Export { manifest, comments, excepted_topics, reserved_topics, mixed_topics, failures } =
-        read(&client, scope, args.optional_section()).await;
+    let mut export = read(&client, scope, args.optional_section()).await;
+    if let Some(exported) = export.manifest.topics.as_ref().filter(|_| !args.topics.is_pattern()) {
+        let others = topics.iter().filter(|name| !exported.contains_key(*name)).map(String::as_str);
+        export.failures.extend(missing_topics(&client, &Vec::from_iter(others), []).await?);
+    }
+    print(export, args, context)
+}
+
+/// Prints the file, and then what it lacks.
+fn print(export: Export, args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let Export { manifest, comments, excepted_topics, reserved_topics, mixed_topics, failures } = export;
     let is_empty = !Section::ALL.into_iter().any(|section| manifest.has(section));
     match args.format {
         // An empty file would look like the export of an empty cluster.
@@ -133,7 +178,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
             first_few(&names, NAMES_MAX)
         ));
     }
-    // With --topic, the ACLs are optional.
+    // With named topics, the ACLs are optional.
     let is_required = |subject: &String| args.topics.is_empty() || subject == Listing::Topics.name();
     let may_lack_objects = failures.is_empty() && hidden_subjects(context).iter().any(is_required);
     let (shown, more) = first_lines(&failures, FAILURES_MAX);
@@ -146,7 +191,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     }
     let is_denied = may_lack_objects || failures.iter().any(|failure| failure.kind == Kind::Denied);
     if is_denied {
-        context.tip("to export only your own topics, use --section topics --topic 'PREFIX*'");
+        context.tip("to export only your own topics, use `kr export PREFIX --prefix --section topics`");
     }
 
     // `Exit::of` only asks if there are any items, so one item stands for the whole file.

@@ -56,7 +56,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         None => merged(&of_all(&client).await?),
     };
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }
 
 /// Returns the features of every node that responded.

@@ -19,8 +19,8 @@ pub enum CommittedOffsetCommand {
     Export(export::ExportArgs),
     /// Commit the offsets in a file
     ///
-    /// Reads any format of `kr offset export`, or the output of kafka-consumer-groups. Name a group to import
-    /// only its offsets, or if the file has no column for the group. The groups must have no members.
+    /// Reads any format of `kr offset export`, or the output of kafka-consumer-groups. Name the group if the
+    /// file has no column for it, as in the CSV of a single group. The groups must have no members.
     /// `kr undo` reverts an import, except for share groups.
     Import(Box<reset::ImportArgs>),
     /// Delete committed offsets of topics that no member reads

@@ -86,7 +86,7 @@ impl Item for GroupConfigRow {
     const KIND: &'static str = "kr.group.config.get/v1";
     const COLUMNS: Columns<Self> = &[
         ("CONFIG|NAME", |row| Cell::text(&row.name)),
-        ("VALUE", |row| Cell::text_or_dash(row.value.as_deref())),
+        ("VALUE", |row| Cell::config(&row.name, row.value.as_deref())),
         ("SOURCE", |row| Cell::text(row.source)),
     ];
     const IF_EMPTY: &str = "no configs";
@@ -128,6 +128,7 @@ impl ConfigChangeRow for GroupConfigChangeRow {
 
 impl Item for GroupConfigChangeRow {
     const KIND: &'static str = "kr.group.config.set/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("GROUP", |row| Cell::text(&row.group)),
         ("CONFIG|NAME", |row| Cell::text(&row.name)),

@@ -13,12 +13,13 @@ use kr_ops::group::reset::findings::findings;
 use kr_ops::group::reset::plan::RequestedPosition;
 use kr_ops::group::reset::positions::{OtherGroup, Target, offsets_of_other};
 use kr_ops::group::reset::whole;
-use kr_ops::group::topics::{self, TopicChoice};
+use kr_ops::group::topics;
 use kr_text::duration::parse_duration;
 
 use super::reset::apply::{self, PlannedOffsets};
 use super::reset::offset_change::CloneRow;
 use crate::commands::prelude::*;
+use crate::inputs::selection::patterns::PartitionFilter;
 
 declare!("group clone", selects: Cluster, needs: []);
 
@@ -37,10 +38,8 @@ pub struct CloneArgs {
     /// Group to copy offsets to; created if it does not exist
     #[arg(value_name = "TO", add = Names::GROUPS, add = Dash::AsTyped)]
     to: String,
-    /// Only copy this topic, or some of its partitions; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
-    #[arg(add = Names::TOPICS)]
-    topics: Vec<TopicChoice>,
+    #[command(flatten)]
+    topics: PartitionFilter,
     /// Wait up to this long for the members of TO to leave
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     wait_empty: Option<Duration>,
@@ -49,12 +48,14 @@ pub struct CloneArgs {
 }
 
 /// Returns the selected offsets of FROM.
-async fn read_source(client: &Client, args: &CloneArgs) -> Result<OtherGroup, CliError> {
-    let mut source = offsets_of_other(client, &args.from).await?;
-    topics::check_choices(&args.topics, source.offsets.keys(), &format!("group \"{}\"", args.from))?;
-    source.offsets.retain(|partition, _| {
-        args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(partition))
-    });
+async fn read_source(args: &CloneArgs, context: &mut Context) -> Result<OtherGroup, CliError> {
+    let mut source = offsets_of_other(&context.client().await?, &args.from).await?;
+    let PartitionFilter { topics: values, patterns } = &args.topics;
+    let choices = patterns.choices_among(values, source.offsets.keys().map(|partition| &*partition.topic))?;
+    topics::check_choices(&choices, source.offsets.keys(), &format!("group \"{}\"", args.from))?;
+    source
+        .offsets
+        .retain(|partition, _| choices.is_empty() || choices.iter().any(|choice| choice.includes(partition)));
     Ok(source)
 }
 
@@ -65,7 +66,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let client = context.client().await?;
-    let mut source = read_source(&client, args).await?;
+    let mut source = read_source(args, context).await?;
     let (mut found, mut failures) = changeable::find_changeable_groups(
         &client,
         std::slice::from_ref(&args.to),
@@ -75,7 +76,7 @@ pub async fn run(args: &CloneArgs, context: &mut Context) -> Result<Exit, CliErr
     .await;
     // FROM may have committed during the wait.
     if args.wait_empty.is_some() {
-        source = read_source(&client, args).await?;
+        source = read_source(args, context).await?;
     }
     let OtherGroup { group_type, offsets: copied } = source;
     found.values_mut().for_each(|group| group.inherit_type(group_type));

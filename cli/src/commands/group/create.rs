@@ -21,6 +21,7 @@ use super::reset::apply::{self, PlannedOffsets};
 use super::reset::offset_change::table;
 use super::reset::{check_position, parse_target};
 use crate::commands::prelude::*;
+use crate::inputs::selection::patterns::PartitionFilter;
 use crate::output::Incomplete;
 
 declare!("group create", selects: Cluster, needs: [], covers: Visible);
@@ -33,15 +34,13 @@ Examples:
 
 /// Arguments of `kr group create`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_arg("topics", |topics| topics.required(true)))]
 pub struct CreateArgs {
     /// Name of the group
     #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     name: String,
-    /// Topic, or some of its partitions (orders:0,2-5); may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", required = true)]
-    #[arg(value_parser = topics::parse, add = Names::TOPICS)]
-    topics: Vec<TopicChoice>,
+    #[command(flatten)]
+    topics: PartitionFilter,
     /// Position to start at: earliest, latest, OFFSET, TIME, -DURATION
     #[arg(long, value_name = "POSITION", allow_hyphen_values = true)]
     #[arg(add = Names::Words(&["earliest", "latest"]))]
@@ -80,6 +79,7 @@ impl From<OffsetChange> for CreateRow {
 
 impl Item for CreateRow {
     const KIND: &'static str = "kr.group.create/v1";
+    const IS_IN_REVIEW: bool = true;
 
     fn summary_schema(generator: &mut SchemaGenerator) -> Option<Schema> {
         Some(generator.subschema_for::<ExistingGroup>())
@@ -107,6 +107,7 @@ struct ExistingGroup {
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let target = parse_start(&args.to, now)?;
+    let choices = args.topics.choices(context).await?;
     let client = context.client().await?;
     if let NewGroupType::Share = args.group_type {
         client.check_share_offsets().await?;
@@ -117,7 +118,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let is_idle = found.values().any(|group| group.state.is_some());
     let is_active = failures.iter().any(|failure| failure.code == Some(ErrorCode::NON_EMPTY_GROUP.0));
     if args.if_not_exists && (is_idle || is_active) {
-        return show_existing(args, &client, context).await;
+        return show_existing(args, &choices, &client, context).await;
     }
 
     if is_active {
@@ -132,7 +133,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
             if let NewGroupType::Share = args.group_type {
                 standing.group_type = GroupType::Share;
             }
-            let (partitions, more) = topics::resolve(&client, &args.topics).await?;
+            let (partitions, more) = topics::resolve(&client, &choices).await?;
             failures.extend(more);
             let (positions, more) = positions_in(&client, &target, &partitions).await;
             failures.extend(more);
@@ -155,27 +156,24 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 }
 
 /// Reports how the existing group differs from the requested one. A failed read is only a warning.
-async fn show_existing(args: &CreateArgs, client: &Client, context: &mut Context) -> Result<Exit, CliError> {
+async fn show_existing(
+    args: &CreateArgs,
+    topics: &[TopicChoice],
+    client: &Client,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     let group_type = match args.group_type {
         NewGroupType::Classic => GroupType::Classic,
         NewGroupType::Share => GroupType::Share,
     };
-    let requested = RequestedGroup { name: &args.name, group_type, topics: &args.topics, position: &args.to };
+    let requested = RequestedGroup { name: &args.name, group_type, topics, position: &args.to };
     let mut failures = Vec::new();
     let differences = requested.compare(client, &mut failures).await;
     for Failure { message, .. } in failures {
         context.note_incomplete(Incomplete { subject: "settings".to_owned(), needs: None, message });
     }
 
-    if differences.is_empty() {
-        context.status(format!("group \"{}\" already exists", args.name));
-    }
-    for difference in &differences {
-        context.warning(format!("group \"{}\" already exists; {difference}", args.name));
-        if let Some(hint) = &difference.hint {
-            context.hint(hint);
-        }
-    }
+    change::existing::report_group(&args.name, &differences, context);
 
     let mut summary = serde_json::to_value(ExistingGroup { differences }).map_err(CliError::json)?;
     context.hint_target().in_item(&mut summary);

@@ -49,6 +49,7 @@ struct GroupDeleteRow {
 
 impl Item for GroupDeleteRow {
     const KIND: &'static str = "kr.group.delete/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("GROUP", |row| Cell::text(&row.group)),
         ("TYPE", |row| Cell::text(row.group_type)),

@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 use kr_client::ErrorCode;
 use kr_client::admin::{GroupType, Offsets, TopicPartition};
 use kr_ops::group::hidden_offsets::note_if_all_hidden;
-use kr_ops::group::topics::{self, TopicChoice};
 use kr_ops::topic::lookup::missing_topics;
 use kr_text::spreadsheet::is_formula;
 
 use super::offsets_file;
-use super::select::GroupSelection;
+use super::select::{GroupSelection, with_topic_patterns};
 use crate::commands::prelude::*;
 use crate::context::warnings::hidden_subjects;
 use crate::output::escape::escape;
@@ -27,15 +26,15 @@ Examples:
 
 /// Arguments of `kr offset export`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_args = with_topic_patterns)]
 pub struct ExportArgs {
     #[command(flatten)]
     pick: GroupSelection,
-    /// Only export this topic, or some of its partitions; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
-    #[arg(add = Names::TOPICS)]
-    topics: Vec<TopicChoice>,
-    /// Write the CSV that Kafka's own tools read (the default)
+    /// Only this topic, or some of its partitions; `-` reads them from standard input; may be repeated
+    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]")]
+    #[arg(add = Names::TOPICS, add = Dash::PipedNames)]
+    topics: Vec<String>,
+    /// Write CSV as Kafka's own tools do (the default)
     #[arg(long, conflicts_with = "json")]
     csv: bool,
     /// Write one JSON document; same as -o json
@@ -98,19 +97,21 @@ published!(ExportedOffsetRow, "offset export");
 pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliError> {
     args.check_view(&context.view)?;
 
-    let names = args.pick.read(context).await?;
+    let (pick, patterns) = args.pick.share_patterns(&args.topics);
+    let topics = patterns.choices(&args.topics, context).await?;
+    let names = pick.read(context).await?;
     let client = context.client().await?;
     let mut report = Report::default();
     let mut types = BTreeMap::new();
     let groups = client.describe_groups(&names).await;
-    if args.topics.is_empty() {
+    if topics.is_empty() {
         client.check_subscriptions(&groups).await?;
     }
     for (name, described) in groups {
         match described {
             Ok(group) => drop(types.insert(name, group.group_type)),
             // With --all-groups, a group may be deleted after it was listed.
-            Err(error) if args.pick.is_pattern() && error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND) => {}
+            Err(error) if pick.is_pattern() && error.code() == Some(ErrorCode::GROUP_ID_NOT_FOUND) => {}
             Err(error) => report.failures.push(Failure::of(name, &error)),
         }
     }
@@ -119,17 +120,17 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     for (group, mut offsets) in successes(client.offsets_of_groups(&types).await, &mut report.failures) {
         note_if_all_hidden(&client, &offsets).await;
         let wants = |topic_partition: &TopicPartition| {
-            args.topics.is_empty() || args.topics.iter().any(|choice| choice.includes(topic_partition))
+            topics.is_empty() || topics.iter().any(|choice| choice.includes(topic_partition))
         };
         offsets.retain(|topic_partition, _| wants(topic_partition));
         exported.insert(group, offsets);
     }
 
-    let filter: Vec<&str> = args.topics.iter().map(|choice| choice.topic.as_str()).collect();
+    let filter: Vec<&str> = topics.iter().map(|choice| choice.topic.as_str()).collect();
     let matched: Vec<_> = exported.values().flat_map(Offsets::keys).collect();
     report.failures.extend(missing_topics(&client, &filter, matched).await?);
 
-    if args.pick.is_pattern() && !hidden_subjects(context).is_empty() {
+    if pick.is_pattern() && !hidden_subjects(context).is_empty() {
         context.incomplete("the export may lack groups or offsets that this user cannot see");
         context.hint("to export only some groups, name them");
     }
@@ -142,7 +143,7 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
             context.warning(format!("this format does not record that \"{group}\" is a share group"));
             context.hint("use -o json, so that an import can recreate the group with its type");
         }
-        return write_lines(context, &exported, &report.failures);
+        return write_lines(context, &exported, args.pick.is_many(), &report.failures);
     }
     for (group, offsets) in exported {
         report.items.extend(offsets.into_iter().map(|(topic_partition, committed)| ExportedOffsetRow {
@@ -161,21 +162,23 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     context.show(&report)
 }
 
-/// Prints the offsets as CSV, and then the failures. Warns of a name that a spreadsheet would run as a formula.
+/// Prints the offsets as CSV, and then the failures. `with_group` adds the group as the first column. Warns of a name that
+/// a spreadsheet would run as a formula.
 fn write_lines(
     context: &mut Context,
     exported: &BTreeMap<String, Offsets>,
+    with_group: bool,
     failures: &[Failure],
 ) -> Result<Exit, CliError> {
     let lines = exported.iter().flat_map(|(group, offsets)| {
         offsets.iter().map(move |(partition, committed)| (group.as_str(), partition, committed.offset.0))
     });
-    let escapes_names =
-        offsets_file::needs_escaping(&Vec::from_iter(lines.clone()), context.io.stdout_is_terminal);
+    let escapes_names = with_group
+        && offsets_file::needs_escaping(&Vec::from_iter(lines.clone()), context.io.stdout_is_terminal);
     // A file with escaped names marks formulas as text.
-    let formula = if escapes_names { None } else { first_formula(exported) };
+    let formula = if escapes_names { None } else { first_formula(exported, with_group) };
 
-    let bytes = offsets_file::write_csv(lines, escapes_names)
+    let bytes = offsets_file::write_csv(lines, with_group, escapes_names)
         .map_err(|error| CliError::internal("cannot write the offsets").caused_by(error))?;
     // Names come from a broker, so a terminal must not get their control characters.
     if context.io.stdout_is_terminal {
@@ -196,10 +199,10 @@ fn write_lines(
 }
 
 /// Returns the first name in the CSV file that a spreadsheet would run as a formula.
-fn first_formula(exported: &BTreeMap<String, Offsets>) -> Option<&str> {
+fn first_formula(exported: &BTreeMap<String, Offsets>, with_group: bool) -> Option<&str> {
     for (group, offsets) in exported {
         for partition in offsets.keys() {
-            if is_formula(group) {
+            if with_group && is_formula(group) {
                 return Some(group);
             }
             if is_formula(&partition.topic) {

@@ -9,6 +9,7 @@ use kr_text::shell::operand;
 use crate::change::topic_deletion::{self, TopicDeletion};
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
+use crate::inputs::selection::patterns::{PatternArgs, TopicFilter};
 use crate::inputs::selection::topics::TopicSelection;
 
 declare!("group internal-topics delete", selects: Cluster, needs: [], covers: Visible);
@@ -36,9 +37,8 @@ pub enum InternalTopicsCommand {
 pub struct DeleteArgs {
     #[command(flatten)]
     names: GroupNames,
-    /// Only delete this topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", value_delimiter = ',', add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: TopicFilter,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -47,6 +47,7 @@ pub struct DeleteArgs {
 pub async fn run(command: InternalTopicsCommand, context: &mut Context) -> Result<Exit, CliError> {
     let InternalTopicsCommand::Delete(args) = command;
     let groups = args.names.read(context)?;
+    let selected = args.topics.names(context).await?;
     let client = context.client().await?;
     let (_, failures) =
         changeable::find_changeable_groups(&client, &groups, "delete the internal topics of", None).await;
@@ -62,26 +63,25 @@ pub async fn run(command: InternalTopicsCommand, context: &mut Context) -> Resul
         found.extend(topics.own);
         ambiguous.extend(topics.ambiguous);
     }
-    ambiguous
-        .retain(|topic, _| !found.contains(topic) && (args.topics.is_empty() || args.topics.contains(topic)));
+    ambiguous.retain(|topic, _| !found.contains(topic) && (selected.is_empty() || selected.contains(topic)));
     for (topic, other) in ambiguous {
         context.note(format!(
             "left out topic \"{topic}\", which may belong to group \"{other}\"; if not, use `kr topic delete {}`",
             operand(&topic)
         ));
     }
-    if let Some(other) = args.topics.iter().find(|topic| !found.contains(*topic)) {
+    if let Some(other) = selected.iter().find(|topic| !found.contains(*topic)) {
         let of = groups.join(", ");
         return Err(CliError::new(Kind::Refused, format!("\"{other}\" is not an internal topic of {of}"))
             .hint("list its internal topics with --dry-run; delete other topics with `kr topic delete`"));
     }
-    if !args.topics.is_empty() {
-        found.retain(|topic| args.topics.contains(topic));
+    if !selected.is_empty() {
+        found.retain(|topic| selected.contains(topic));
     }
     if found.is_empty() {
         return Err(CliError::failed(format!("found no internal topics of {}", groups.join(", "))));
     }
-    let topics = TopicSelection::of(found.into_iter().collect(), false, false);
+    let topics = TopicSelection::of(found.into_iter().collect(), PatternArgs::default());
     let deletion = TopicDeletion { topics, change: args.change, ..TopicDeletion::default() };
     Box::pin(topic_deletion::run(&deletion, context)).await
 }

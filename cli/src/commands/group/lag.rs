@@ -16,10 +16,11 @@ use kr_text::duration::{millis, show_duration};
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
-use super::select::{GroupSelection, Pattern};
+use super::select::{GroupSelection, Pattern, with_topic_patterns};
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
 use crate::inputs::selection::topics::TopicSelection;
+use crate::output::Fetched;
 use crate::output::metrics::{LAG_RECORDS, LAG_SECONDS, LAG_UNKNOWN, Metrics, lower_bound};
 use crate::output::rows::lag::{LagFields, lag_cell};
 
@@ -46,15 +47,15 @@ const TIME_NAMES: &[&str] = &[
 
 /// Arguments of `kr group lag`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_args = with_topic_patterns)]
 pub struct LagArgs {
     #[command(flatten)]
     pick: GroupSelection,
     /// Also show the age of the oldest unread record
     #[arg(long)]
     time: bool,
-    /// Only show this topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
+    /// Only these topics; `-` reads them from standard input; may be repeated
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
     topics: Vec<String>,
     /// Show one row per partition
     #[arg(long = "per-partition")]
@@ -66,8 +67,9 @@ struct GroupLag {
     group: String,
     #[serde(flatten)]
     total: LagFields,
-    /// Age of the oldest unread record in milliseconds; 0 without lag, null without `--time` or if unknown.
-    behind_ms: Option<i64>,
+    /// Age of the oldest unread record in milliseconds; 0 without lag, null if unknown, absent without `--time`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    behind_ms: Fetched<i64>,
     topics: Vec<TopicLag>,
     #[serde(skip)]
     shows_partitions: bool,
@@ -80,7 +82,8 @@ struct TopicLag {
     topic: String,
     #[serde(flatten)]
     total: LagFields,
-    behind_ms: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    behind_ms: Fetched<i64>,
     /// Partitions with a committed offset.
     partitions: Vec<PartitionLag>,
     /// Partitions without a committed offset, with the ends of their logs.
@@ -94,18 +97,23 @@ struct PartitionLag {
     committed: i64,
     /// The high watermark.
     end: Option<i64>,
-    /// The last stable offset; null without `--time`.
-    stable_end: Option<i64>,
+    /// The last stable offset; absent without `--time`, like the other fields with times.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    stable_end: Fetched<i64>,
     /// Number of unread records, an upper bound because offsets may have gaps.
     lag: Option<i64>,
     /// Timestamp of the oldest unread record, milliseconds since 1970.
-    next_record_ms: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    next_record_ms: Fetched<i64>,
     /// The highest timestamp in the partition, milliseconds since 1970 (Kafka 3.0 and newer).
-    newest_record_ms: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    newest_record_ms: Fetched<i64>,
     /// Current time minus the timestamp of the oldest unread record; 0 without lag.
-    behind_ms: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    behind_ms: Fetched<i64>,
     /// Newest timestamp minus that of the oldest unread record; 0 without lag.
-    behind_newest_ms: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    behind_newest_ms: Fetched<i64>,
 }
 
 impl Item for GroupLag {
@@ -156,7 +164,13 @@ struct TopicLine<'a> {
 impl<'a> TopicLine<'a> {
     fn of(group: &'a GroupLag, topic: &'a TopicLag) -> Self {
         let TopicLag { topic, total, behind_ms, .. } = topic;
-        Self { group: &group.group, topic, partitions: total.partitions(), total, behind_ms: *behind_ms }
+        Self {
+            group: &group.group,
+            topic,
+            partitions: total.partitions(),
+            total,
+            behind_ms: behind_ms.flatten(),
+        }
     }
 }
 
@@ -171,7 +185,7 @@ fn topics_table(items: &[GroupLag], shows_time: bool) -> Table {
                 topic: ALL_TOPICS,
                 partitions: total.partitions(),
                 total,
-                behind_ms: *behind_ms,
+                behind_ms: behind_ms.flatten(),
             });
         }
     }
@@ -225,14 +239,20 @@ fn partitions_table(lines: &[PartitionLine<'_>]) -> Table {
             ("COMMITTED", |line| Cell::maybe(line.committed.map(|lag| lag.committed))),
             ("END", |line| Cell::maybe(line.end)),
             ("LAG", |line| lag_cell(line.committed.and_then(|lag| lag.lag))),
-            ("BEHIND", |line| span_cell(line.committed.and_then(|lag| lag.behind_ms))),
-            ("BEHIND NEWEST", |line| span_cell(line.committed.and_then(|lag| lag.behind_newest_ms))),
+            ("BEHIND", |line| span_cell(line.committed.and_then(|lag| lag.behind_ms?))),
+            ("BEHIND NEWEST", |line| span_cell(line.committed.and_then(|lag| lag.behind_newest_ms?))),
         ],
     )
 }
 
 /// Runs `kr group lag`.
 pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let (pick, patterns) = args.pick.share_patterns(&args.topics);
+    if pick.names.is_empty() && pick.has_pattern_option() {
+        return Err(CliError::usage("--prefix and --regex need a group or --topic"));
+    }
+    let args = &LagArgs { pick, topics: patterns.names(&args.topics, context).await?, ..*args };
+
     let client = context.client().await?;
     let mut report = Report::default();
     let groups = subscriptions(args, context, &client, &mut report.failures).await?;
@@ -251,6 +271,7 @@ pub async fn run(args: &LagArgs, context: &mut Context) -> Result<Exit, CliError
         let lag = group_lag(group, &positions, &times);
         report.items.push(GroupLag { shows_partitions: args.partitions, shows_time, ..lag });
     }
+    context.keep_matching(&mut report.items)?;
     context.show_with_metrics(&report, || metrics(&client, &report.items, args.partitions))
 }
 
@@ -264,6 +285,7 @@ pub async fn of_partitions(
     if names.is_empty() && !topics.is_empty() {
         return context.show(&Report::<GroupLag>::default());
     }
+    let names = topics.pattern_args().names(&names, context).await?;
     let pick = GroupSelection::of(GroupNames::of(groups));
     run(&LagArgs { pick, time: false, topics: names, partitions: true }, context).await
 }
@@ -301,8 +323,8 @@ fn add_topic_gauges(metrics: &mut Metrics, groups: &[GroupLag]) {
     add_gauge(LAG_UNKNOWN, |topic| Some(topic.total.lag_unknown_in.len().to_string()));
     add_gauge(LAG_SECONDS, |topic| {
         let is_exact =
-            topic.total.lag.is_some() && topic.partitions.iter().all(|row| row.behind_ms.is_some());
-        lower_bound(topic.behind_ms?, is_exact).map(seconds)
+            topic.total.lag.is_some() && topic.partitions.iter().all(|row| row.behind_ms.flatten().is_some());
+        lower_bound(topic.behind_ms??, is_exact).map(seconds)
     });
 }
 
@@ -320,7 +342,7 @@ fn add_partition_gauges(metrics: &mut Metrics, groups: &[GroupLag]) {
     };
 
     add_gauge("partition_records", "Unread records.", |row| Some(row.lag?.to_string()));
-    add_gauge("partition_seconds", "Age of the oldest unread record.", |row| row.behind_ms.map(seconds));
+    add_gauge("partition_seconds", "Age of the oldest unread record.", |row| row.behind_ms?.map(seconds));
     add_gauge("partition_committed_offset", "Committed offset.", |row| Some(row.committed.to_string()));
     add_gauge("partition_end_offset", "High watermark.", |row| Some(row.end?.to_string()));
 }
@@ -385,6 +407,11 @@ struct Times {
 }
 
 impl Times {
+    /// Returns a value as a field that is absent unless the times were looked up.
+    fn fetched(&self, value: Option<i64>) -> Fetched<i64> {
+        (self.now_ms > 0).then_some(value)
+    }
+
     async fn look_up(client: &Client, groups: &BTreeMap<String, Positions>) -> Self {
         let behind = groups.values().flatten().filter(|(_, position)| position.lag() > Some(0));
         let wanted: BTreeSet<(TopicPartition, Offset)> = behind
@@ -414,7 +441,7 @@ fn group_lag(group: String, positions: &Positions, times: &Times) -> GroupLag {
     GroupLag {
         group,
         total: positions.iter().collect(),
-        behind_ms: topics.iter().filter_map(|topic| topic.behind_ms).max(),
+        behind_ms: times.fetched(topics.iter().filter_map(|topic| topic.behind_ms?).max()),
         topics,
         shows_partitions: false,
         shows_time: false,
@@ -435,7 +462,7 @@ fn topic_lag(topic: &str, positions: &[(&TopicPartition, &Position)], times: &Ti
     TopicLag {
         topic: topic.to_owned(),
         total: positions.iter().copied().collect(),
-        behind_ms: partitions.iter().filter_map(|partition| partition.behind_ms).max(),
+        behind_ms: times.fetched(partitions.iter().filter_map(|partition| partition.behind_ms?).max()),
         uncommitted,
         partitions,
     }
@@ -451,19 +478,19 @@ fn partition_lag(
     let lag = position.lag();
     let next = position.next_offset().and_then(|from| *times.next.get(&(topic_partition.clone(), from))?);
     let newest = times.newest.get(topic_partition).copied().flatten();
-    let asked = times.now_ms > 0;
-    let nothing = (asked && lag == Some(0)).then_some(0);
+    let nothing = (lag == Some(0)).then_some(0);
     Some(PartitionLag {
         partition: topic_partition.partition.0,
         committed,
         end: position.log.end.map(|offset| offset.0),
-        stable_end: position.log.stable_end.map(|offset| offset.0),
+        stable_end: times.fetched(position.log.stable_end.map(|offset| offset.0)),
         lag,
-        next_record_ms: next,
-        newest_record_ms: newest,
+        next_record_ms: times.fetched(next),
+        newest_record_ms: times.fetched(newest),
         // The clock of a producer may be ahead of the local one.
-        behind_ms: next.map(|next| (times.now_ms - next).max(0)).or(nothing),
-        behind_newest_ms: next.zip(newest).map(|(next, newest)| (newest - next).max(0)).or(nothing),
+        behind_ms: times.fetched(next.map(|next| (times.now_ms - next).max(0)).or(nothing)),
+        behind_newest_ms: times
+            .fetched(next.zip(newest).map(|(next, newest)| (newest - next).max(0)).or(nothing)),
     })
 }
 
@@ -494,9 +521,12 @@ mod tests {
             Position { committed: Some(committed), log }
         };
         let row = partition_lag(&partition, &position(3), &times).unwrap();
-        assert_eq!((row.lag, row.behind_ms, row.behind_newest_ms), (Some(3), Some(6_000), Some(5_000)));
+        assert_eq!(
+            (row.lag, row.behind_ms, row.behind_newest_ms),
+            (Some(3), Some(Some(6_000)), Some(Some(5_000)))
+        );
         let row = partition_lag(&partition, &position(8), &times).unwrap();
-        assert_eq!((row.lag, row.behind_ms, row.behind_newest_ms), (Some(0), Some(0), Some(0)));
+        assert_eq!((row.lag, row.behind_ms, row.behind_newest_ms), (Some(0), Some(Some(0)), Some(Some(0))));
         let row = partition_lag(&partition, &position(8), &Times::default()).unwrap();
         assert_eq!((row.behind_ms, row.next_record_ms), (None, None));
     }

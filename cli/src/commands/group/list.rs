@@ -9,10 +9,11 @@ use kr_maps::CollectMap;
 use kr_ops::topic::lookup::missing_topics;
 use kr_wire::ids::NodeId;
 
-use super::select::{Pattern, leaderless};
+use super::select::{Pattern, leaderless, with_topic_patterns};
 use crate::args::{candidates, one_of};
 use crate::commands::prelude::*;
 use crate::context::unmatched::Matching;
+use crate::inputs::selection::patterns::PatternArgs;
 use crate::output::rows::lag::LagFields;
 
 declare!("group list", selects: Cluster, needs: [Brokers], covers: Visible);
@@ -26,16 +27,16 @@ Examples:
 
 /// Arguments of `kr group list`.
 #[derive(Debug, Default, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_args = with_topic_patterns)]
 pub struct ListArgs {
     /// Only show the group with this name
     #[arg(value_name = "PATTERN", add = Names::GROUPS, add = Dash::AsTyped)]
     pattern: Option<String>,
     /// Treat PATTERN as a regular expression that matches whole names
-    #[arg(long, requires = "pattern", conflicts_with = "prefix")]
+    #[arg(long, conflicts_with = "prefix")]
     regex: bool,
     /// Treat PATTERN as a name prefix
-    #[arg(long, requires = "pattern")]
+    #[arg(long)]
     prefix: bool,
     /// Only show groups in these states: Stable, Empty, ...
     #[arg(long, value_name = "STATE", value_delimiter = ',', value_parser = state)]
@@ -48,9 +49,9 @@ pub struct ListArgs {
     /// Only show groups with this protocol: consumer, connect, share, ...
     #[arg(long, value_name = "PROTOCOL", add = Names::Words(&["connect", "consumer", "share", "streams"]))]
     protocol: Option<String>,
-    /// Only show groups that read this topic or have committed offsets in it
-    #[arg(short = 't', long, value_name = "TOPIC", add = Names::TOPICS)]
-    topic: Option<String>,
+    /// Only show groups that read these topics or have committed offsets in them; `-` reads them from standard input
+    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
+    topics: Vec<String>,
     /// Only show groups with at least this lag, or with unknown lag
     #[arg(long, value_name = "RECORDS", add = Names::FreeText)]
     lagging: Option<i64>,
@@ -105,16 +106,15 @@ struct GroupRow {
     /// Empty for groups that have offsets and never had members.
     protocol_type: String,
     coordinator: i32,
-    /// Lag in the requested topic or in all topics; null if neither was requested.
+    /// Lag in the requested topics or in all topics; absent unless the line asks for it.
     #[serde(flatten)]
-    total: LagFields,
+    total: Option<LagFields>,
 }
 
 impl GroupRow {
     fn of(group: GroupListing) -> Self {
         let GroupListing { id, protocol_type, state, group_type, coordinator } = group;
-        let total = LagFields::default();
-        Self { group: id, group_type, state, protocol_type, coordinator: coordinator.0, total }
+        Self { group: id, group_type, state, protocol_type, coordinator: coordinator.0, total: None }
     }
 
     fn listing(&self) -> GroupListing {
@@ -142,8 +142,9 @@ impl Item for GroupRow {
 
     fn write(items: &[Self], page: &mut Page) {
         let mut table = Table::of_items(items, Self::COLUMNS);
-        if items.iter().any(|row| row.total.lag_at_least.is_some()) {
-            table.add_column("LAG", items.iter().map(|row| row.total.cell()).collect());
+        if items.iter().flat_map(|row| &row.total).any(|total| total.lag_at_least.is_some()) {
+            let cell = |row: &Self| row.total.clone().unwrap_or_default().cell();
+            table.add_column("LAG", items.iter().map(cell).collect());
         }
         page.table_or(&table, "no groups");
     }
@@ -153,10 +154,14 @@ published!(GroupRow, "group list", "group get");
 
 /// Runs `kr group list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let pattern = match &args.pattern {
-        Some(text) => Pattern::of(vec![text.clone()], args.regex, args.prefix)?,
-        None => Pattern::All,
+    let (pattern, topic_patterns) = match &args.pattern {
+        Some(text) => (Pattern::of(vec![text.clone()], args.regex, args.prefix)?, PatternArgs::default()),
+        None if args.topics.is_empty() && (args.regex || args.prefix) => {
+            return Err(CliError::usage("--prefix and --regex need a group or --topic"));
+        }
+        None => (Pattern::All, PatternArgs { regex: args.regex, prefix: args.prefix }),
     };
+    let topics = topic_patterns.names(&args.topics, context).await?;
     let client = context.client().await?;
     let (listed, leaderless) = tokio::join!(pattern.list_candidates(&client), leaderless(&client));
     let (groups, failed) = listed?;
@@ -172,12 +177,14 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         rows.retain(|row| (row.state.is_some() || args.state.is_empty()) && args.may_match(row, &pattern));
     }
     let asks_for_lag = context.view.asks_for(&["lag", "lag_at_least", "lag_unknown_in"]);
-    if args.topic.is_some() || args.lagging.is_some() || asks_for_lag {
-        rows = learn_lag(&client, rows, args.topic.as_deref(), &mut failures).await?;
-        rows.retain(|row| args.lagging.is_none_or(|least| row.total.may_reach(least)));
+    if !topics.is_empty() || args.lagging.is_some() || asks_for_lag {
+        rows = learn_lag(&client, rows, &topics, &mut failures).await?;
+        rows.retain(|row| {
+            args.lagging.is_none_or(|least| row.total.as_ref().is_some_and(|total| total.may_reach(least)))
+        });
     }
     failures.extend(leaderless);
-    let exit = context.show(&Report { items: rows, failures, applied: None })?;
+    let exit = context.show_list(Report { items: rows, failures, applied: None })?;
     if is_unmatched && let Some(name) = &args.pattern {
         context.note_unmatched("group", name, Matching::from_options(args.regex, args.prefix));
     }
@@ -201,26 +208,27 @@ async fn learn_states(client: &Client, rows: &mut [GroupRow], failures: &mut Vec
     }
 }
 
-/// Adds the lag of the groups, and removes those that do not read the requested topic.
+/// Adds the lag of the groups, and removes those that do not read the requested topics.
 async fn learn_lag(
     client: &Client,
     mut rows: Vec<GroupRow>,
-    topic: Option<&str>,
+    topics: &[String],
     failures: &mut Vec<Failure>,
 ) -> Result<Vec<GroupRow>, CliError> {
     let listed: Vec<GroupListing> = rows.iter().map(GroupRow::listing).collect();
     let subscriptions = client.subscriptions(&listed).await;
-    let consumed =
-        client.consumed_partitions(&subscriptions, topic.as_ref().map(std::slice::from_ref)).await?;
+    let topics: Vec<&str> = topics.iter().map(String::as_str).collect();
+    let only = (!topics.is_empty()).then_some(topics.as_slice());
+    let consumed = client.consumed_partitions(&subscriptions, only).await?;
     let consumed = successes(consumed, failures).into_iter().collect_map();
     let positions = client.positions(consumed, Bounds::OfLag).await;
     let matched: Vec<_> = positions.values().flatten().map(|(partition, _)| partition).collect();
-    failures.extend(missing_topics(client, topic.as_slice(), matched).await?);
+    failures.extend(missing_topics(client, &topics, matched).await?);
 
     rows.retain_mut(|row| {
-        let Some(positions) = positions.get(&row.group) else { return topic.is_none() };
-        row.total = positions.iter().collect();
-        topic.is_none() || !positions.is_empty()
+        let positions = positions.get(&row.group);
+        row.total = Some(positions.map_or_else(LagFields::default, |positions| positions.iter().collect()));
+        topics.is_empty() || positions.is_some_and(|positions| !positions.is_empty())
     });
     Ok(rows)
 }

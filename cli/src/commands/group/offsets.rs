@@ -17,6 +17,7 @@ use kr_wire::ids::PartitionId;
 
 use super::reset::TopicArgs;
 use crate::commands::prelude::*;
+use crate::inputs::selection::patterns::PatternArgs;
 
 declare!("offset delete", selects: Cluster, needs: [], covers: Visible);
 
@@ -35,6 +36,8 @@ pub struct DeleteArgs {
     #[command(flatten)]
     topics: TopicArgs,
     #[command(flatten)]
+    patterns: PatternArgs,
+    #[command(flatten)]
     change: ChangeArgs,
 }
 
@@ -49,6 +52,7 @@ struct OffsetDeleteRow {
 
 impl Item for OffsetDeleteRow {
     const KIND: &'static str = "kr.group.offsets.delete/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("GROUP", |row| Cell::text(&row.group)),
         ("TOPIC", |row| Cell::text(&row.topic)),
@@ -73,6 +77,7 @@ pub async fn delete(args: &DeleteArgs, context: &mut Context) -> Result<Exit, Cl
             .hint("use --topic TOPIC[:PARTITIONS], or --all-topics for all topics with committed offsets"));
     }
 
+    let topics = args.patterns.choices(topics, context).await?;
     let client = context.client().await?;
     let group = client.describe_group(&args.group).await?;
     let group_type = group.group_type;

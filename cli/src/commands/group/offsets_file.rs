@@ -1,8 +1,8 @@
 //! File of committed offsets, as used by Apache's `kafka-consumer-groups` and `kr offset export`.
 //!
 //! ```text
-//! billing,orders,0,120    group,topic,partition,offset, which Apache's tool reads for any number of groups
-//! orders,0,120            topic,partition,offset, which it writes for a single group
+//! orders,0,120            topic,partition,offset for a single group
+//! billing,orders,0,120    group,topic,partition,offset for several groups
 //! ```
 //! Columns may be separated by commas, semicolons, tabs or blanks. A header row defines their order; unknown columns
 //! are ignored. Empty rows and lines that start with `#` are skipped. The output of `kr offset export` with `-o json`,
@@ -373,21 +373,23 @@ fn no_offset(text: &str) -> String {
 pub fn needs_escaping(offsets: &[(&str, &TopicPartition, i64)], is_terminal: bool) -> bool {
     let groups: BTreeSet<&str> = offsets.iter().map(|(group, ..)| *group).collect();
     let are_read_again = || {
-        let text = file::decode(write_csv(offsets.iter().copied(), false).ok()?).ok()?;
+        let text = file::decode(write_csv(offsets.iter().copied(), true, false).ok()?).ok()?;
         Some(read(&text).ok()?.keys().flatten().eq(groups.iter().copied()))
     };
     groups.iter().any(|group| group.contains(escape::is_unsafe))
         && (is_terminal || are_read_again() != Some(true))
 }
 
-/// Writes offsets in the format of Apache's tool, each with its group. If `escapes` is true, the file has a header
-/// and escaped names, like `-o csv`.
+/// Writes offsets in the format of Apache's tool, with a column for the group if `with_group` is true. If `escapes` is
+/// true, the file has a header and escaped names, like `-o csv`.
 pub fn write_csv<'a>(
     offsets: impl IntoIterator<Item = (&'a str, &'a TopicPartition, i64)>,
+    with_group: bool,
     escapes: bool,
 ) -> Result<Vec<u8>, csv::Error> {
     let offsets: Vec<_> = offsets.into_iter().collect();
-    let groups = offsets.iter().map(|(group, ..)| *group);
+    let written = if with_group { &offsets[..] } else { &[] };
+    let groups = written.iter().map(|(group, ..)| *group);
     // A file that starts with a brace would be taken for JSON.
     let is_like_json = groups.clone().next().is_some_and(|group| group.starts_with('{'));
     let style = if is_like_json { csv::QuoteStyle::NonNumeric } else { quote_style(groups) };
@@ -401,7 +403,8 @@ pub fn write_csv<'a>(
         let group = escaped.as_deref().unwrap_or(group);
         let partition = topic_partition.partition.0.to_string();
         let offset = offset.to_string();
-        writer.write_record([group, &*topic_partition.topic, &partition, &offset])?;
+        let fields = [group, &*topic_partition.topic, &partition, &offset];
+        writer.write_record(if with_group { &fields[..] } else { &fields[1..] })?;
     }
     writer.into_inner().map_err(|error| csv::Error::from(error.into_error()))
 }
@@ -443,7 +446,7 @@ mod tests {
     #[test]
     fn written_file_can_be_read_again() {
         let (a, b) = (topic_partition("t", 0), topic_partition("odd,name", 3));
-        let bytes = write_csv([("g", &a, 5), ("g", &b, 6)], false).unwrap();
+        let bytes = write_csv([("g", &a, 5), ("g", &b, 6)], true, false).unwrap();
         assert_eq!(String::from_utf8(bytes.clone()).unwrap(), "g,t,0,5\ng,\"odd,name\",3,6\n");
         let offsets = read(std::str::from_utf8(&bytes).unwrap()).unwrap();
         assert_eq!(offsets[&Some("g".to_owned())], BTreeMap::from([(b, 6), (a, 5)]));
@@ -470,7 +473,7 @@ mod tests {
         for group in plain.into_iter().chain(multiline) {
             for is_terminal in [false, true] {
                 let offsets = [(group, &partition, 5), ("g", &partition, 6)];
-                let bytes = write_csv(offsets, needs_escaping(&offsets, is_terminal)).unwrap();
+                let bytes = write_csv(offsets, true, needs_escaping(&offsets, is_terminal)).unwrap();
                 let text = file::decode(bytes).unwrap();
                 assert_eq!(read(&text).unwrap()[&Some(group.to_owned())][&partition], 5, "{group:?}");
                 assert!(!is_terminal || !text.replace('\n', "").contains(escape::is_unsafe), "{group:?}");

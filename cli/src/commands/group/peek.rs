@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use crate::commands::prelude::*;
 use crate::inputs::record_options::schemas::{DecodeFlags, HEADING, RecordSchemaArgs, note_unknown_binary};
+use crate::inputs::selection::patterns::PartitionFilter;
 use crate::output::Format;
 
 declare!("group peek", selects: Cluster, needs: []);
@@ -39,10 +40,8 @@ pub struct PeekArgs {
     /// Name of the group
     #[arg(value_name = "GROUP", add = Names::GROUPS, add = Dash::PipedNames)]
     group: String,
-    /// Only show this topic, or some of its partitions (orders:0,2-5); may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
-    #[arg(add = Names::TOPICS)]
-    topics: Vec<TopicChoice>,
+    #[command(flatten)]
+    topics: PartitionFilter,
     /// Number of records to show before the committed offset
     #[arg(short = 'B', long, value_name = "N", default_value_t = 3)]
     before: u32,
@@ -123,7 +122,8 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
 
     let client = context.client().await?;
     let mut report = Report::default();
-    let committed = committed(&client, args, &mut report.failures).await?;
+    let choices = args.topics.choices(context).await?;
+    let committed = committed(&client, args, &choices, &mut report.failures).await?;
     if committed.is_empty() && report.failures.is_empty() {
         return Err(CliError::failed(format!(
             "group \"{}\" has no committed offsets for this selection",
@@ -139,7 +139,7 @@ pub async fn run(args: &PeekArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut excerpts = excerpts_around(&client, args, &committed, &mut report.failures, context).await;
     report.failures.extend(read_excerpts(&client, &mut excerpts).await?);
     let has_more = excerpts.values().any(Excerpt::has_more);
-    let folded = if context.wants_answer() { fold_caught_up(&mut excerpts, &args.topics) } else { 0 };
+    let folded = if context.wants_answer() { fold_caught_up(&mut excerpts, &choices) } else { 0 };
     let records = longest_wait_first(excerpts);
 
     let undecoded = add_rows(&records, &committed, &mut decoder, &mut report).await;
@@ -218,11 +218,12 @@ fn note_how_to_skip(group: &str, example: &NextRecordRow, context: &mut Context)
 async fn committed(
     client: &Client,
     args: &PeekArgs,
+    choices: &[TopicChoice],
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<TopicPartition, i64>, CliError> {
     let mut types: BTreeMap<String, GroupType> = BTreeMap::new();
     let groups = client.describe_groups(std::slice::from_ref(&args.group)).await;
-    if args.topics.is_empty() {
+    if choices.is_empty() {
         client.check_subscriptions(&groups).await?;
     }
     for (name, described) in groups {
@@ -234,11 +235,11 @@ async fn committed(
         note_if_all_hidden(client, &offsets).await;
         committed.extend(offsets.into_iter().map(|(partition, found)| (partition, found.offset.0)));
     }
-    if args.topics.is_empty() {
+    if choices.is_empty() {
         return Ok(committed);
     }
     // Report misspelled topics, but ignore existing ones without committed offsets.
-    let (selected, unknown) = topics::resolve(client, &args.topics).await?;
+    let (selected, unknown) = topics::resolve(client, choices).await?;
     failures.extend(unknown);
     committed.retain(|partition, _| selected.contains(partition));
     Ok(committed)

@@ -8,6 +8,16 @@ use regex::Regex;
 
 use crate::commands::prelude::*;
 use crate::inputs::selection::names::GroupNames;
+use crate::inputs::selection::patterns::PatternArgs;
+
+/// Adds to the help of `--prefix` and `--regex` that they can apply to `--topic`.
+pub fn with_topic_patterns(option: clap::Arg) -> clap::Arg {
+    if !matches!(option.get_id().as_str(), "prefix" | "regex") {
+        return option;
+    }
+    let help = option.get_help().map(|help| format!("{help}; without a group, the names in --topic"));
+    option.help(help.unwrap_or_default())
+}
 
 /// Groups by name or pattern.
 #[derive(Clone, Debug, Default, Args)]
@@ -21,7 +31,7 @@ pub struct GroupSelection {
     #[arg(long)]
     prefix: bool,
     /// Select all groups
-    #[arg(long, conflicts_with_all = ["regex", "prefix", "names", "groups"])]
+    #[arg(long, conflicts_with_all = ["names", "groups"])]
     all_groups: bool,
 }
 
@@ -88,6 +98,18 @@ impl GroupSelection {
         Self { names, ..Self::default() }
     }
 
+    /// Divides `--prefix` and `--regex` between the groups and these values of `--topic`. They apply to the topics only if
+    /// the line names no group.
+    pub fn share_patterns(&self, topics: &[String]) -> (Self, PatternArgs) {
+        if !self.names.is_empty() || topics.is_empty() {
+            return (self.clone(), PatternArgs::default());
+        }
+        (
+            Self { regex: false, prefix: false, ..self.clone() },
+            PatternArgs { regex: self.regex, prefix: self.prefix },
+        )
+    }
+
     /// Returns true if several groups may be selected.
     pub fn is_many(&self) -> bool {
         self.is_pattern() || self.names.count() > 1
@@ -95,11 +117,19 @@ impl GroupSelection {
 
     /// Returns true if the selection may include groups that were not named.
     pub fn is_pattern(&self) -> bool {
-        self.regex || self.prefix || self.all_groups
+        self.has_pattern_option() || self.all_groups
+    }
+
+    /// Returns true if `--prefix` or `--regex` was given.
+    pub fn has_pattern_option(&self) -> bool {
+        self.regex || self.prefix
     }
 
     /// Builds the matching rule from the arguments.
     pub fn pattern(&self, context: &mut Context) -> Result<Pattern, CliError> {
+        if self.all_groups && self.has_pattern_option() {
+            return Err(CliError::usage("with --all-groups, --prefix and --regex need --topic"));
+        }
         if self.all_groups {
             return Ok(Pattern::All);
         }

@@ -5,6 +5,7 @@ use kr_text::size::human_bytes;
 use super::{describe_directories, failures};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
+use crate::inputs::selection::patterns::TopicFilter;
 
 declare!("logdir describe", selects: Cluster, needs: []);
 
@@ -14,9 +15,8 @@ pub struct DescribeArgs {
     /// Only show these brokers: 1, 1-3 or 0,2-4
     #[arg(value_name = "BROKER", add = Names::BROKERS, add = Dash::PipedNames)]
     brokers: Vec<BrokerSet>,
-    /// Only show replicas of these topics
-    #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',', add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: TopicFilter,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -59,8 +59,9 @@ published!(LogdirReplicaRow, "logdir describe");
 
 /// Runs `kr logdir describe`.
 pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let names = args.topics.names(context).await?;
     let client = context.client().await?;
-    let topics = (!args.topics.is_empty()).then_some(args.topics.as_slice());
+    let topics = (!names.is_empty()).then_some(names.as_slice());
     let dirs = describe_directories(&client, &BrokerSet::ids(&args.brokers), topics).await?;
     let failures = failures(&dirs);
     let mut items = Vec::new();
@@ -80,5 +81,5 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     items.sort_by(|a, b| {
         (a.broker, &a.dir, &a.topic, a.partition).cmp(&(b.broker, &b.dir, &b.topic, b.partition))
     });
-    context.show(&Report { items, failures, applied: None })
+    context.show_list(Report { items, failures, applied: None })
 }

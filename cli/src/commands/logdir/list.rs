@@ -95,7 +95,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         By::Broker => by_broker(&dirs),
         By::Topic => by_topic(&dirs),
     };
-    context.show(&Report { items, failures, applied: None })
+    context.show_list(Report { items, failures, applied: None })
 }
 
 fn row(dir: &LogDir) -> LogdirRow {

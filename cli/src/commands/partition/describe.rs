@@ -12,6 +12,7 @@ use kr_wire::ids::{LeaderEpoch, PartitionId};
 use super::selection::PartitionSelection;
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_of;
+use crate::output::Fetched;
 use crate::output::rows::partition::PartitionRow;
 use crate::output::rows::replica;
 
@@ -51,8 +52,9 @@ struct PartitionDescription {
     partition: PartitionRow,
     /// State of each replica, in assignment order.
     replica_states: Vec<ReplicaRow>,
-    /// Leader epochs, newest first; null without --epochs or if they cannot be determined.
-    leader_epochs: Option<Vec<EpochRow>>,
+    /// Leader epochs, newest first; absent without --epochs, and null if they cannot be determined.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    leader_epochs: Fetched<Vec<EpochRow>>,
 }
 
 /// Row of CSV.
@@ -74,7 +76,7 @@ impl Item for PartitionDescription {
         });
         page.table_or(&replica::table(rows), "no partitions");
 
-        if items.iter().any(|item| item.leader_epochs.is_some()) {
+        if items.iter().any(|item| matches!(item.leader_epochs, Some(Some(_)))) {
             page.gap();
             page.table_or(&epoch_table(items), "no leader epochs: the partition has no records yet");
         } else {
@@ -94,8 +96,9 @@ impl Item for PartitionDescription {
 published!(PartitionDescription, "partition describe");
 
 fn epoch_table(items: &[PartitionDescription]) -> Table {
-    let epochs =
-        items.iter().flat_map(|item| item.leader_epochs.iter().flatten().map(move |epoch| (item, epoch)));
+    let epochs = items
+        .iter()
+        .flat_map(|item| item.leader_epochs.iter().flatten().flatten().map(move |epoch| (item, epoch)));
     Table::of_items(
         &epochs.collect::<Vec<_>>(),
         &[
@@ -129,7 +132,7 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
 
     let client = context.client().await?;
     let mut report = Report::default();
-    let named = args.selection.find(&client, &mut report.failures).await?;
+    let named = args.selection.find(context, &mut report.failures).await?;
     let names: Vec<&str> = named.topics.iter().map(|topic| topic.name.as_str()).collect();
 
     let silence = unconfirmed::find_unconfirmed_state(&client).await;
@@ -153,11 +156,11 @@ pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, Cli
     };
     report.items = named.partitions.iter().filter_map(row).collect();
 
-    if args.epochs {
+    if args.epochs || context.view.asks_for(&["leader_epochs"]) {
         for item in &mut report.items {
             let topic_partition =
                 TopicPartition::new(item.topic.as_str(), PartitionId(item.partition.partition));
-            item.leader_epochs = epochs(&client, &topic_partition, item.partition.leader_epoch).await;
+            item.leader_epochs = Some(epochs(&client, &topic_partition, item.partition.leader_epoch).await);
         }
     }
     context.show(&report)

@@ -42,7 +42,7 @@ pub struct ElectArgs {
     #[arg(long)]
     unclean: bool,
     /// Select all partitions that need an election
-    #[arg(long, alias = "all-topic-partitions", conflicts_with_all = ["partition_names", "topics", "partitions"])]
+    #[arg(long, alias = "all-topic-partitions", conflicts_with_all = ["partition_names", "topics", "partitions", "regex", "prefix"])]
     all: bool,
     /// Read partitions from a file in the format of kafka-leader-election; `-` is standard input
     #[arg(long = "file", alias = "path-to-json-file", value_name = "FILE", conflicts_with = "all")]
@@ -233,7 +233,7 @@ async fn select_partitions(
         return Err(CliError::usage("specify a partition")
             .hint("use TOPIC-NUMBER, -t TOPIC for all its partitions, or --all"));
     }
-    partitions.find(client, failures).await
+    partitions.find(context, failures).await
 }
 
 /// Partitions in the JSON format of Apache Kafka's tool. Other fields, such as the replicas, are ignored.

@@ -110,7 +110,9 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     } else {
         warn_without_controller(&client, context).await;
     }
-    let exit = context.show(&report)?;
+    let exit = Exit::of(&report);
+    context.keep_matching(&mut report.items)?;
+    context.show(&report)?;
     discard((report, topics, ends));
     Ok(exit)
 }

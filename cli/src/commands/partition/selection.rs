@@ -8,16 +8,17 @@ use kr_ops::topic::measure;
 use kr_ops::topic::partition_set::{PartitionSet, parse_partition, unknown_partition};
 
 use crate::commands::prelude::*;
+use crate::inputs::selection::patterns::TopicFilter;
 
 /// Partitions by name, or by topic.
 #[derive(Clone, Debug, Default, Args)]
+#[command(mut_arg("topics", |topics| topics.help("Select all partitions of these topics; `-` reads them from standard input")))]
 pub struct PartitionSelection {
     /// Partitions, as TOPIC-NUMBER
     #[arg(value_name = "PARTITION", add = Names::PARTITIONS, add = Dash::PipedNames)]
     pub(super) partition_names: Vec<String>,
-    /// Select all partitions of this topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: TopicFilter,
     /// Select only these partitions of the topics, such as 0,2,4-7
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS", requires = "topics")]
     partitions: Option<PartitionSet>,
@@ -53,7 +54,7 @@ impl PartitionSelection {
     /// Returns the selected partitions. Missing ones are added to the failures.
     pub(super) async fn find(
         &self,
-        client: &Client,
+        context: &mut Context,
         failures: &mut Vec<Failure>,
     ) -> Result<SelectedPartitions, CliError> {
         let read = |text: &String| {
@@ -63,13 +64,14 @@ impl PartitionSelection {
             })
         };
         let wanted = self.partition_names.iter().map(read).collect::<Result<Vec<_>, _>>()?;
+        let in_option = self.topics.names(context).await?;
 
         let mut names: Vec<&str> = wanted.iter().map(|topic_partition| &*topic_partition.topic).collect();
-        names.extend(self.topics.iter().map(String::as_str));
+        names.extend(in_option.iter().map(String::as_str));
         names.sort_unstable();
         names.dedup();
         let mut named = SelectedPartitions::default();
-        let topics = successes(client.describe_topics(&names).await?, failures);
+        let topics = successes(context.client().await?.describe_topics(&names).await?, failures);
         named.topics = topics.into_iter().map(|(_, topic)| topic).collect();
 
         for topic_partition in wanted {
@@ -80,7 +82,7 @@ impl PartitionSelection {
             }
         }
 
-        let names_in_option: BTreeSet<&String> = self.topics.iter().collect();
+        let names_in_option: BTreeSet<&String> = in_option.iter().collect();
         let topics_in_option = named.topics.iter().filter(|topic| names_in_option.contains(&topic.name));
         if let Some(numbers) = &self.partitions {
             failures.extend(topics_in_option.clone().filter_map(|topic| numbers.missing(topic)));

@@ -10,7 +10,7 @@ use kr_ops::send::Target;
 use kr_text::size::parse_bytes;
 use kr_text::spelling::nearest;
 
-use super::entity::{self, EntityArgs, EntityPart, column, number};
+use super::entity::{self, EntityArgs, EntityPart, column, value_cell};
 use crate::change::resource_configs::pairs::refuse_conflicts;
 use crate::commands::prelude::*;
 
@@ -80,13 +80,14 @@ struct QuotaChangeRow {
 
 impl Item for QuotaChangeRow {
     const KIND: &'static str = "kr.quota.set/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("USER", |row| Cell::text(column(&row.entity, "user"))),
         ("CLIENT ID", |row| Cell::text(column(&row.entity, "client-id"))),
         ("ADDRESS", |row| Cell::text(column(&row.entity, "ip"))),
         ("QUOTA|KEY", |row| Cell::text(&row.key)),
-        ("BEFORE", |row| Cell::maybe(row.before.map(number))),
-        ("AFTER", |row| Cell::maybe(row.after.map(number))),
+        ("BEFORE", |row| value_cell(&row.key, row.before)),
+        ("AFTER", |row| value_cell(&row.key, row.after)),
     ];
     const OPTIONAL_COLUMNS: &[&str] = &["USER", "CLIENT ID", "ADDRESS"];
     const IF_EMPTY: &str = "nothing to change";

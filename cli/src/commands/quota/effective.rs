@@ -2,7 +2,7 @@
 
 use kr_client::admin::{EffectiveQuota, QuotaSubject, effective};
 
-use super::entity::{self, EntityPart, column, number};
+use super::entity::{self, EntityPart, column, value_cell};
 use crate::commands::prelude::*;
 
 declare!("quota effective", selects: Cluster, needs: []);
@@ -60,8 +60,8 @@ impl Item for EffectiveQuotaRow {
     const COLUMNS: Columns<Self> = &[
         ("QUOTA|KEY", |row| Cell::text(&row.key)),
         ("VALUE", |row| match row.value {
-            Some(value) => Cell::number(number(value)),
-            None => Cell::number("no limit"),
+            Some(_) => value_cell(&row.key, row.value),
+            None => Cell::text("no limit"),
         }),
         ("SET FOR", |row| Cell::text_or_dash(row.entity.as_deref().map(describe))),
         ("SHARED BY", |row| Cell::text_or_dash(row.shared_by)),

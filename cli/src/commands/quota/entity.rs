@@ -89,7 +89,7 @@ pub fn column(entity: &[EntityPart], kind: &str) -> String {
     }
 }
 
-/// Formats a value without unnecessary digits.
-pub fn number(value: f64) -> String {
-    format!("{value}")
+/// Returns the cell with the value of a quota.
+pub fn value_cell(key: &str, value: Option<f64>) -> Cell {
+    Cell::config(key, value.map(|value| value.to_string()).as_deref())
 }

@@ -2,7 +2,7 @@
 
 use kr_client::admin::QuotaEntity;
 
-use super::entity::{self, EntityArgs, EntityPart, column, number};
+use super::entity::{self, EntityArgs, EntityPart, column, value_cell};
 use crate::commands::prelude::*;
 
 declare!("quota list", selects: Cluster, needs: []);
@@ -38,7 +38,7 @@ impl Item for Quota {
         ("CLIENT ID", |row| Cell::text(column(&row.entity, "client-id"))),
         ("ADDRESS", |row| Cell::text(column(&row.entity, "ip"))),
         ("QUOTA|KEY", |row| Cell::text(&row.key)),
-        ("VALUE", |row| Cell::number(number(row.value))),
+        ("VALUE", |row| value_cell(&row.key, Some(row.value))),
     ];
     const IF_EMPTY: &str = "no quotas";
 
@@ -66,5 +66,5 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         };
         rows.extend(values.iter().map(row));
     }
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }

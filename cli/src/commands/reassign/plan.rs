@@ -14,6 +14,7 @@ use crate::change::reassignment::{BalanceArg, make_plan};
 use crate::commands::prelude::*;
 use crate::inputs::selection::brokers::BrokerSet;
 use crate::inputs::selection::exclusions::ExclusionArgs;
+use crate::inputs::selection::patterns::{PatternArgs, TopicFilter};
 
 declare!(
     "reassign plan drain"
@@ -28,7 +29,7 @@ declare!(
 
 const EXAMPLES: &str = "Examples:
   kr reassign plan drain 3 --out plan.json
-  kr reassign plan drain 4 --exclude-broker 5 --exclude-topic 'logs-*'
+  kr reassign plan drain 4 --exclude-broker 5 --exclude-topic logs- --prefix
   kr reassign plan add 4 5 --by bytes --out plan.json
   kr reassign plan rebalance --out plan.json
   kr reassign plan racks --out plan.json
@@ -120,9 +121,8 @@ fn parse_receivers(text: &str) -> Result<Receivers, String> {
 /// Options of all plans.
 #[derive(Debug, Args)]
 pub struct PlanOptions {
-    /// Only plan for these topics
-    #[arg(short = 't', long = "topic", value_name = "TOPICS", value_delimiter = ',', add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: TopicFilter,
     /// Brokers that may receive replicas [default: all]
     #[arg(long, value_name = "IDS", value_parser = parse_receivers, add = Names::BROKERS)]
     to: Vec<Receivers>,
@@ -165,7 +165,8 @@ impl PlanCommand {
         }
     }
 
-    fn request(&self) -> PlanRequest {
+    /// Returns the request. `--prefix` and `--regex` apply to `--topic`, and without it to `--exclude-topic`.
+    async fn request(&self, context: &mut Context) -> Result<PlanRequest, CliError> {
         let nodes = |sets: &[BrokerSet]| BrokerSet::ids(sets).into_iter().collect();
         let strategy = match self {
             Self::Drain { brokers, .. } => Strategy::Drain { from: nodes(brokers) },
@@ -177,15 +178,20 @@ impl PlanCommand {
         };
 
         let options = self.options();
-        let topics = (!options.topics.is_empty()).then(|| options.topics.iter().cloned().collect());
-        PlanRequest {
+        let (topics, exclusion_patterns) = match options.topics.is_empty() {
+            true => (None, options.topics.patterns),
+            false => {
+                (Some(options.topics.names(context).await?.into_iter().collect()), PatternArgs::default())
+            }
+        };
+        Ok(PlanRequest {
             strategy,
             topics,
             targets: nodes(&options.to.iter().cloned().collect::<Option<Vec<_>>>().unwrap_or_default()),
-            exclusions: (&options.exclusions).into(),
+            exclusions: options.exclusions.read(exclusion_patterns, context).await?,
             measure: options.by.into(),
             max_bytes: options.max_move,
-        }
+        })
     }
 }
 
@@ -194,10 +200,10 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
     let options = command.options();
     check_options(command)?;
     let client = context.client_to_change().await?;
+    let request = command.request(context).await?;
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
-    check_selection(&client, command, &plan_cluster).await?;
+    check_selection(&client, command, &request, &plan_cluster).await?;
 
-    let request = command.request();
     let (Plan { mut moves, caveats }, warnings) = make_plan(&plan_cluster, &request)?;
     warnings.iter().for_each(|warning| context.warning(warning));
     warn_of_running_moves(&request, &plan_cluster, context);
@@ -239,13 +245,14 @@ pub async fn run(command: &PlanCommand, context: &mut Context) -> Result<Exit, C
 async fn check_selection(
     client: &Client,
     command: &PlanCommand,
+    request: &PlanRequest,
     plan_cluster: &PlanCluster,
 ) -> Result<(), CliError> {
-    let options = command.options();
-    plan_cluster::refuse_hidden(client, plan_cluster, options.topics.iter().map(String::as_str)).await?;
-    check_topics(options, plan_cluster)?;
+    let topics = || request.topics.iter().flatten().map(String::as_str);
+    plan_cluster::refuse_hidden(client, plan_cluster, topics()).await?;
+    check_topics(topics(), plan_cluster)?;
     if let PlanCommand::Drain { brokers, .. } = command
-        && options.topics.is_empty()
+        && request.topics.is_none()
     {
         // A broker can only be emptied if this user sees all replicas on it.
         plan_cluster::require_all_replicas(client, plan_cluster, &BrokerSet::ids(brokers)).await?;
@@ -281,9 +288,12 @@ fn check_options(command: &PlanCommand) -> Result<(), CliError> {
     }
 }
 
-fn check_topics(options: &PlanOptions, plan_cluster: &PlanCluster) -> Result<(), CliError> {
+fn check_topics<'a>(
+    mut topics: impl Iterator<Item = &'a str>,
+    plan_cluster: &PlanCluster,
+) -> Result<(), CliError> {
     let known: BTreeSet<&str> = plan_cluster.partitions.keys().map(|name| &*name.topic).collect();
-    match options.topics.iter().find(|topic| !known.contains(topic.as_str())) {
+    match topics.find(|topic| !known.contains(topic)) {
         Some(unknown) => Err(CliError::failed(format!("there is no topic \"{unknown}\""))
             .hint("list the topics with `kr topic list`")),
         None => Ok(()),

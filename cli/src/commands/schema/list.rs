@@ -99,7 +99,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
             }
             return Err(similar_subject(&registry, subject).await.into_iter().fold(error, CliError::hint));
         }
-        return context.show(&Report::of(rows));
+        return context.show_list(Report::of(rows));
     }
 
     let Listing { items: mut subjects, may_be_cut } = registry.subjects(deleted).await?;
@@ -121,7 +121,7 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 
     report.items.sort_by(|a, b| (&a.subject, a.version).cmp(&(&b.subject, b.version)));
     report.failures.sort_by(|a, b| a.target.cmp(&b.target));
-    let exit = context.show(&report)?;
+    let exit = context.show_list(report)?;
     if is_unmatched && let Some(name) = &args.subject {
         context.note_unmatched("subject", name, Matching::from_options(args.regex, args.prefix));
     }

@@ -74,5 +74,5 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let (found, failures) = find_throttles(&client, None, &standing).await?;
     let found = found.iter().filter(|throttle| throttle.is_stale || !args.stale);
     let report = Report { items: found.map(ThrottleRow::of).collect(), failures, applied: None };
-    context.show(&report)
+    context.show_list(report)
 }

@@ -39,5 +39,5 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let tokens = client.list_tokens(owners).await?;
     client.hidden(Listing::Tokens).await;
     let rows = tokens.iter().map(TokenRow::of).collect();
-    context.show(&Report::of(rows))
+    context.show_list(Report::of(rows))
 }

@@ -141,5 +141,5 @@ pub async fn run(args: &GroupsArgs, context: &mut Context) -> Result<Exit, CliEr
         let names: Vec<&str> = names.iter().map(String::as_str).collect();
         report.items = rows(&client, &names, &mut report.failures).await?;
     }
-    context.show(&report)
+    context.show_list(report)
 }

@@ -1,14 +1,15 @@
 //! `kr topic list`: lists topics with partitions, replicas and health, and optionally their records, bytes and use.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use kr_client::admin::{ConfigDetail, ConfigSource, ConfigTarget};
+use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget};
 use kr_client::cluster_view::Topic;
 use kr_health::Health;
 use kr_maps::CollectMap;
 use kr_ops::cluster::unconfirmed;
+use kr_ops::manifest::config_value::show_value;
 use kr_ops::topic::activity::{Activities, activities};
 use kr_ops::topic::health::{HealthFacts, MinIsrUse, PartitionHealth};
 use kr_ops::topic::measure::{self, Ends, ReplicaBytes};
@@ -23,8 +24,9 @@ use crate::commands::prelude::*;
 use crate::context::unmatched::Matching;
 use crate::context::warnings::warn_without_controller;
 use crate::inputs::selection::health::HealthArgs;
-use crate::output::Column;
+use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::replication_factor::factor_cell;
+use crate::output::{Column, Fetched};
 use crate::process::discard::discard;
 
 declare!("topic list", selects: Cluster, needs: [Quorum], covers: Visible);
@@ -35,6 +37,7 @@ Examples:
   kr topic list 'orders.*' --regex --size --count
   kr topic list --under-replicated --offline
   kr topic list --unused 30d
+  kr topic list --where 'replication_factor < 3 || retention.ms > 30d'
   kr topic list -o name | kr topic describe -";
 
 /// Fields and headings of `--size`.
@@ -47,16 +50,10 @@ const USAGE_NAMES: &[&str] = &["last_write", "last_write_ms", "written", "groups
 /// Arguments of `kr topic list`.
 #[derive(Debug, Default, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("names", |names| names.help("Only show these topics; `-` reads them from standard input")))]
 pub struct ListArgs {
-    /// Only show the topic with this name
-    #[arg(value_name = "NAME", add = Names::TOPICS, add = Dash::PipedNames)]
-    name: Option<String>,
-    /// Treat NAME as a regular expression that matches whole names
-    #[arg(long, requires = "name", conflicts_with = "prefix")]
-    regex: bool,
-    /// Treat NAME as a name prefix
-    #[arg(long, requires = "name")]
-    prefix: bool,
+    #[command(flatten)]
+    topics: TopicSelection,
     /// Include Kafka's internal topics
     #[arg(long = "include-internal")]
     internal: bool,
@@ -80,16 +77,39 @@ pub struct ListArgs {
 }
 
 impl ListArgs {
-    fn pattern(&self) -> Result<Option<NamePattern>, CliError> {
-        self.name.as_ref().map(|name| NamePattern::read(name, self.regex, self.prefix)).transpose()
-    }
+    /// Returns the selected topics, and the first name or pattern that matches none.
+    async fn find(&self, context: &mut Context) -> Result<(Vec<Arc<Topic>>, Option<String>), CliError> {
+        let patterns = self.topics.patterns(context)?;
+        let client = context.client().await?;
+        if self.topics.is_empty() {
+            let mut topics = client.list_shared_topics().await?;
+            topics.retain(|topic| self.internal || !topic.is_internal);
+            return Ok((topics, None));
+        }
 
-    fn wants(&self, topic: &Topic, pattern: Option<&NamePattern>) -> bool {
-        let is_named = pattern.is_none_or(|pattern| pattern.matches(&topic.name));
-        let is_visible = self.internal || !topic.is_internal || pattern.is_some_and(NamePattern::is_literal);
-        is_named && is_visible
+        let scopes = Vec::from_iter(patterns.iter().map(|(_, pattern)| pattern.scope()));
+        let mut topics = client.list_topics_for(&scopes).await?;
+        let listed: BTreeSet<&str> = topics.iter().map(|topic| topic.name.as_str()).collect();
+        let is_matched = |pattern: &NamePattern| match pattern {
+            NamePattern::Literal(name) => listed.contains(name.as_str()),
+            _ => listed.iter().any(|name| pattern.matches(name)),
+        };
+        let unmatched =
+            patterns.iter().find(|(_, pattern)| !is_matched(pattern)).map(|(name, _)| name.clone());
+
+        if self.topics.is_pattern() {
+            topics.retain(|topic| self.internal || !topic.is_internal);
+            topics.retain(|topic| patterns.iter().any(|(_, pattern)| pattern.matches(&topic.name)));
+        } else {
+            let names: BTreeSet<&String> = patterns.iter().map(|(name, _)| name).collect();
+            topics.retain(|topic| names.contains(&topic.name));
+        }
+        Ok((topics.into_iter().map(Arc::new).collect(), unmatched))
     }
 }
+
+/// Values of configs by their names; null for a secret.
+type Configs = BTreeMap<String, Option<String>>;
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct TopicRow {
@@ -101,33 +121,47 @@ struct TopicRow {
     replication_factor: usize,
     /// Partitions with replicas that are not in sync.
     under_replicated: usize,
-    /// Partitions with fewer replicas in sync than min.insync.replicas; may be null unless it was asked for, or replicas are out of sync.
+    /// Partitions with fewer replicas in sync than min.insync.replicas. May be absent unless the line asks for it.
+    #[serde(skip_serializing_if = "Option::is_none")]
     under_min_isr: Option<usize>,
-    /// Partitions with exactly min.insync.replicas in sync; null if `under_min_isr` is.
+    /// Partitions with exactly min.insync.replicas in sync; absent if `under_min_isr` is.
+    #[serde(skip_serializing_if = "Option::is_none")]
     at_min_isr: Option<usize>,
     /// Partitions without a leader.
     offline: usize,
-    /// End offsets minus start offsets, an upper bound because compaction and transactions leave gaps. Null if not
-    /// requested or if a partition cannot be queried.
-    records_at_most: Option<i64>,
-    /// Bytes on disk of the leader replicas; null if not requested or if any size is unknown.
-    leader_bytes: Option<u64>,
-    /// Bytes on disk of all replicas; null if not requested or if any size is unknown.
-    replica_bytes: Option<u64>,
-    /// Configs set on the topic itself; null unless asked for.
-    overrides: Option<BTreeMap<String, Option<String>>>,
+    /// End offsets minus start offsets, an upper bound because compaction and transactions leave gaps. Absent without
+    /// `--count`, and null if a partition cannot be queried.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    records_at_most: Fetched<i64>,
+    /// Bytes on disk of the leader replicas; absent without `--size`, and null if any size is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    leader_bytes: Fetched<u64>,
+    /// Bytes on disk of all replicas; absent without `--size`, and null if any size is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replica_bytes: Fetched<u64>,
+    /// Configs set on the topic itself; absent without `--overrides`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    overrides: Fetched<Configs>,
     /// Partitions that are being reassigned; null if that is unknown.
     reassigning: Option<usize>,
-    /// Highest timestamp of its records, in milliseconds since 1970; null unless asked for, known, and there are records.
-    last_write_ms: Option<i64>,
-    /// True if it has ever had a record; null unless asked for and known.
-    written: Option<bool>,
-    /// Known groups that read it; null unless asked for.
-    groups: Option<Vec<String>>,
-    /// True if all groups could be examined, so that no other one reads it; null unless asked for.
+    /// Highest timestamp of its records, in milliseconds since 1970; absent without `--usage`, and null if it is unknown or
+    /// there are no records.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    last_write_ms: Fetched<i64>,
+    /// True if it has ever had a record; absent without `--usage`, and null if it is unknown.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    written: Fetched<bool>,
+    /// Known groups that read it; absent without `--usage`, and null if none is known and some could not be examined.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    groups: Fetched<Vec<String>>,
+    /// True if all groups could be examined, so that no other one reads it; absent without `--usage`.
+    #[serde(skip_serializing_if = "Option::is_none")]
     groups_complete: Option<bool>,
     /// Highest replica count among the partitions; null if all have the same.
     highest_replication_factor: Option<usize>,
+    /// Effective values of the configs that `--where`, `--columns` or `--sort-by` names; absent without any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    effective_configs: Option<Configs>,
     /// State of the worst partition.
     #[serde(skip)]
     worst: Health,
@@ -136,23 +170,13 @@ struct TopicRow {
     worst_count: usize,
     #[serde(skip)]
     last_write: LastWrite,
-    #[serde(skip)]
-    shows: OptionalColumns,
-}
-
-/// Optional columns.
-#[derive(Clone, Copy, Debug, Default)]
-struct OptionalColumns {
     /// True if the health is uncertain because no controller responds.
+    #[serde(skip)]
     is_doubtful: bool,
-    size: bool,
-    count: bool,
-    usage: bool,
-    overrides: bool,
 }
 
 impl TopicRow {
-    /// Builds the row of a topic. Fields whose data was not requested or is unknown are `None`.
+    /// Builds the row of a topic, with the fields whose data was fetched.
     fn of(topic: &Topic, found: &TopicData) -> Self {
         let min_isr = found.health.min_isr.get(&topic.name);
         let health: Vec<_> =
@@ -184,25 +208,25 @@ impl TopicRow {
             under_min_isr: min_isr.map(|_| count(|health| health.is_under_min_isr)),
             at_min_isr: min_isr.map(|_| count(|health| health.is_at_min_isr)),
             offline: count(|health| health.is_offline),
-            records_at_most: found.ends.as_ref().and_then(|ends| ends.records(topic)),
-            leader_bytes: bytes.and_then(|bytes| bytes.leaders),
-            replica_bytes: bytes.and_then(|bytes| bytes.replicas),
-            overrides: found.overrides.as_ref().and_then(|all| all.get(&topic.name).cloned()),
+            records_at_most: found.ends.as_ref().map(|ends| ends.records(topic)),
+            leader_bytes: bytes.map(|bytes| bytes.leaders),
+            replica_bytes: bytes.map(|bytes| bytes.replicas),
+            overrides: found.overrides.as_ref().map(|all| all.get(&topic.name).cloned()),
             reassigning,
-            last_write_ms: if let LastWrite::At(ms) = last_write { Some(ms) } else { None },
-            written: (last_write != LastWrite::Unknown).then_some(last_write != LastWrite::Never),
-            groups: activities.map(|all| all.users.groups(&topic.name).to_vec()),
+            last_write_ms: activities
+                .map(|_| if let LastWrite::At(ms) = last_write { Some(ms) } else { None }),
+            written: activities
+                .map(|_| (last_write != LastWrite::Unknown).then_some(last_write != LastWrite::Never)),
+            groups: activities.map(|all| {
+                let known = all.users.groups(&topic.name);
+                (!known.is_empty() || all.users.unknown_groups.is_empty()).then(|| known.to_vec())
+            }),
             groups_complete: activities.map(|all| all.users.unknown_groups.is_empty()),
+            effective_configs: found.named_configs.get(&topic.name).cloned(),
             worst,
             worst_count: health.iter().filter(|health| health.state == worst).count(),
             last_write,
-            shows: OptionalColumns {
-                usage: found.activities.is_some(),
-                is_doubtful: found.is_doubtful,
-                size: found.bytes.is_some(),
-                count: found.ends.is_some(),
-                overrides: found.overrides.is_some(),
-            },
+            is_doubtful: found.is_doubtful,
         }
     }
 
@@ -212,7 +236,7 @@ impl TopicRow {
             Health::Offline => (format!("{count} offline"), TextStyle::Bad),
             Health::UnderMin => (format!("{count} below min ISR"), TextStyle::Bad),
             Health::UnderReplicated => (format!("{count} under-replicated"), TextStyle::Warning),
-            _ if self.shows.is_doubtful => ("unconfirmed".to_owned(), TextStyle::Warning),
+            _ if self.is_doubtful => ("unconfirmed".to_owned(), TextStyle::Warning),
             Health::Reassigned => (format!("{count} reassigning"), TextStyle::Plain),
             Health::NotPreferred | Health::Well => ("ok".to_owned(), TextStyle::Good),
         };
@@ -229,13 +253,14 @@ impl TopicRow {
     }
 
     fn groups(&self) -> Cell {
-        let known = self.groups.iter().flatten().map(String::as_str);
+        let known = self.groups.iter().flatten().flatten().map(String::as_str);
         Cell::list(known.chain((self.groups_complete == Some(false)).then_some("unknown")))
     }
 
     fn configs(&self) -> String {
-        let overrides = self.overrides.iter().flatten();
-        let texts = overrides.map(|(key, value)| format!("{key}={}", value.as_deref().unwrap_or("(secret)")));
+        let overrides = self.overrides.iter().flatten().flatten();
+        let texts = overrides
+            .map(|(key, value)| format!("{key}={}", show_value(key, value.as_deref().unwrap_or("(secret)"))));
         texts.collect::<Vec<_>>().join(" ")
     }
 }
@@ -243,7 +268,10 @@ impl TopicRow {
 impl Item for TopicRow {
     const KIND: &'static str = "kr.topic.list/v1";
     fn write(items: &[Self], page: &mut Page) {
-        let shows = items.first().map(|row| row.shows).unwrap_or_default();
+        // All rows have the same fields.
+        let has = |is_fetched: fn(&Self) -> bool| items.first().is_some_and(is_fetched);
+        let has_size = has(|row| row.leader_bytes.is_some());
+        let has_usage = has(|row| row.groups.is_some());
         let columns: [(bool, Column<'_, Self>); 10] = [
             (true, ("TOPIC|NAME", |row| Cell::text(&row.name))),
             (true, ("PARTITIONS", |row| Cell::number(row.partitions))),
@@ -253,17 +281,34 @@ impl Item for TopicRow {
                     factor_cell(row.replication_factor, row.highest_replication_factor)
                 }),
             ),
-            (shows.count, ("RECORDS AT MOST", |row| Cell::maybe(row.records_at_most))),
-            (shows.size, ("SIZE OF LEADERS", |row| Cell::maybe(row.leader_bytes.map(human_bytes)))),
-            (shows.size, ("SIZE OF ALL REPLICAS", |row| Cell::maybe(row.replica_bytes.map(human_bytes)))),
-            (shows.usage, ("LAST WRITE", Self::last_write)),
-            (shows.usage, ("GROUPS", Self::groups)),
+            (
+                has(|row| row.records_at_most.is_some()),
+                ("RECORDS AT MOST", |row| Cell::maybe(row.records_at_most.flatten())),
+            ),
+            (has_size, ("SIZE OF LEADERS", |row| Cell::maybe(row.leader_bytes.flatten().map(human_bytes)))),
+            (
+                has_size,
+                ("SIZE OF ALL REPLICAS", |row| Cell::maybe(row.replica_bytes.flatten().map(human_bytes))),
+            ),
+            (has_usage, ("LAST WRITE", Self::last_write)),
+            (has_usage, ("GROUPS", Self::groups)),
             (true, ("HEALTH", Self::health)),
-            (shows.overrides, ("CONFIGS", |row| Cell::text(row.configs()))),
+            (has(|row| row.overrides.is_some()), ("CONFIGS", |row| Cell::text(row.configs()))),
         ];
         let shown = columns.into_iter().filter(|(is_shown, _)| *is_shown);
         let shown: Vec<Column<'_, Self>> = shown.map(|(_, column)| column).collect();
-        page.table_or(&Table::of_items(items, &shown), "no topics");
+        let mut table = Table::of_items(items, &shown);
+
+        for key in items.iter().take(1).flat_map(|row| &row.effective_configs).flat_map(Configs::keys) {
+            let cell = |row: &Self| {
+                Cell::config(
+                    key,
+                    row.effective_configs.as_ref().and_then(|configs| configs.get(key)?.as_deref()),
+                )
+            };
+            table.add_column(key, items.iter().map(cell).collect());
+        }
+        page.table_or(&table, "no topics");
     }
 
     fn name(&self) -> String {
@@ -278,7 +323,9 @@ published!(TopicRow, "topic list", "topic get");
 struct TopicData {
     health: HealthFacts,
     is_doubtful: bool,
-    overrides: Option<BTreeMap<String, BTreeMap<String, Option<String>>>>,
+    overrides: Option<BTreeMap<String, Configs>>,
+    /// Effective values of the configs that the line names, by topic.
+    named_configs: BTreeMap<String, Configs>,
     ends: Option<Ends>,
     bytes: Option<ReplicaBytes>,
     activities: Option<Activities>,
@@ -286,18 +333,9 @@ struct TopicData {
 
 /// Runs `kr topic list`. Data that costs further requests is read only if an option or a column asks for it.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let pattern = args.pattern()?;
+    let (listed, unmatched) = args.find(context).await?;
     let client = context.client().await?;
-    let listed: Vec<Arc<Topic>> = match &pattern {
-        Some(pattern) => {
-            client.list_topics_for(&[pattern.scope()]).await?.into_iter().map(Arc::new).collect()
-        }
-        None => client.list_shared_topics().await?,
-    };
-    let is_unmatched =
-        pattern.as_ref().is_some_and(|name| !listed.iter().any(|topic| name.matches(&topic.name)));
-    let mut topics: Vec<&Topic> =
-        listed.iter().map(Arc::as_ref).filter(|topic| args.wants(topic, pattern.as_ref())).collect();
+    let mut topics: Vec<&Topic> = listed.iter().map(Arc::as_ref).collect();
 
     let health_filter = args.health;
     let needs_min_isr =
@@ -310,15 +348,14 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
         health_filter.wants_all() || topic.partitions.iter().any(is_wanted)
     });
 
-    if (args.overrides || context.view.asks_for(&["overrides", "configs"])) && !topics.is_empty() {
-        let overrides = overrides(&client, &topics).await?;
-        if args.overrides {
-            topics.retain(|topic| overrides.get(&topic.name).is_some_and(|own| !own.is_empty()));
-        }
-        found.overrides = Some(overrides);
+    let shows_overrides = args.overrides || context.view.asks_for(&["overrides", "configs"]);
+    let mut failures =
+        read_configs(&client, &topics, shows_overrides, &context.view.named_configs(), &mut found).await?;
+    if args.overrides {
+        let overrides = |topic: &Topic| found.overrides.as_ref()?.get(&topic.name);
+        topics.retain(|topic| overrides(topic).is_some_and(|own| !own.is_empty()));
     }
 
-    let mut failures = Vec::new();
     if let Some(period) = args.unused {
         found.activities = Some(unused::select(&client, &mut topics, period, &mut failures, context).await);
     } else if args.usage || context.view.asks_for(USAGE_NAMES) {
@@ -349,10 +386,13 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     failures.extend(found.health.unjudged.take());
 
     let rows = topics.iter().map(|topic| TopicRow::of(topic, &found));
-    let report = Report { failures, ..Report::of(rows.collect()) };
-    let exit = context.show(&report)?;
-    if is_unmatched && let Some(name) = &args.name {
-        context.note_unmatched("topic", name, Matching::from_options(args.regex, args.prefix));
+    let mut report = Report { failures, ..Report::of(rows.collect()) };
+    let exit = Exit::of(&report);
+    context.keep_matching(&mut report.items)?;
+    context.show(&report)?;
+    if let Some(name) = unmatched {
+        let patterns = args.topics.pattern_args();
+        context.note_unmatched("topic", &name, Matching::from_options(patterns.regex, patterns.prefix));
     }
     discard((report, listed));
     Ok(exit)
@@ -369,17 +409,44 @@ fn warn_of_unknown_use(activities: &Activities, context: &mut Context) {
     }
 }
 
-/// Returns the configs that are set on the topics themselves.
-async fn overrides(
+/// Reads the overrides of the topics if they are shown, and the effective values of the `named` configs. Returns the
+/// failures of the topics whose configs stay unknown.
+async fn read_configs(
     client: &Client,
     topics: &[&Topic],
-) -> Result<BTreeMap<String, BTreeMap<String, Option<String>>>, CliError> {
+    shows_overrides: bool,
+    named: &BTreeSet<&str>,
+    found: &mut TopicData,
+) -> Result<Vec<Failure>, CliError> {
+    let mut failures = Vec::new();
+    if topics.is_empty() || !shows_overrides && named.is_empty() {
+        return Ok(failures);
+    }
+
+    found.overrides = shows_overrides.then(BTreeMap::new);
     let targets: Vec<ConfigTarget> = topics.iter().map(|t| ConfigTarget::Topic(t.name.clone())).collect();
-    let mut all = BTreeMap::new();
     for (target, configs) in client.describe_all_configs(&targets, ConfigDetail::default()).await? {
         let ConfigTarget::Topic(name) = target else { continue };
-        let own = configs?.into_iter().filter(|config| config.source == ConfigSource::Topic);
-        all.insert(name, own.map(|config| (config.name, config.value)).collect_map());
+        let configs = configs.map_err(|error| failures.push(Failure::of(name.as_str(), &error))).ok();
+
+        if !named.is_empty() {
+            let value = |key: &str| effective_value(configs.as_deref()?, key);
+            let values = named.iter().map(|key| ((*key).to_owned(), value(key))).collect_map();
+            found.named_configs.insert(name.clone(), values);
+        }
+        if let Some((overrides, configs)) = found.overrides.as_mut().zip(configs) {
+            let own = configs.into_iter().filter(|config| config.source == ConfigSource::Topic);
+            overrides.insert(name, own.map(|config| (config.name, config.value)).collect_map());
+        }
     }
-    Ok(all)
+    Ok(failures)
+}
+
+/// Returns the value of a config. A local retention of -2 stands for the whole retention.
+fn effective_value(configs: &[ConfigEntry], key: &str) -> Option<String> {
+    let value = configs.iter().find(|config| config.name == key)?.value.clone()?;
+    match key.strip_prefix("local.") {
+        Some(whole) if value == "-2" => effective_value(configs, whole),
+        _ => Some(value),
+    }
 }

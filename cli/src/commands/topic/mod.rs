@@ -15,7 +15,7 @@ mod trim;
 mod unused;
 
 use crate::commands::prelude::*;
-use crate::inputs::selection::names::TopicNames;
+use crate::inputs::selection::topics::TopicSelection;
 
 declare!("topic get", selects: Cluster, needs: [], covers: Visible);
 
@@ -25,8 +25,8 @@ pub enum TopicCommand {
     /// List topics
     ///
     /// Shows the number of partitions, replication factor and health of each topic. Kafka's internal topics
-    /// are omitted by default. NAME must match exactly unless you add --prefix or --regex. For details, use
-    /// `kr topic describe`.
+    /// are omitted by default. A name must match exactly unless you add --prefix or --regex, and --where
+    /// selects by fields and configs. For details, use `kr topic describe`.
     #[command(alias = "ls")]
     List(list::ListArgs),
     /// Create topics
@@ -52,7 +52,7 @@ pub enum TopicCommand {
     /// restored. To delete records but keep the topic, use `kr topic trim`.
     #[command(alias = "rm")]
     Delete(delete::DeleteArgs),
-    /// Add partitions to a topic
+    /// Add partitions to topics
     ///
     /// COUNT is the new total, not the number to add, and partitions cannot be removed again. Existing
     /// records stay where they are, but new records with the same key may go to another partition. Preview
@@ -99,7 +99,7 @@ pub enum TopicCommand {
 #[derive(Debug, Args)]
 pub struct GetArgs {
     #[command(flatten)]
-    names: TopicNames,
+    topics: TopicSelection,
 }
 
 impl TopicCommand {
@@ -128,11 +128,11 @@ pub async fn run(command: TopicCommand, context: &mut Context) -> Result<Exit, C
         TopicCommand::Trim(args) => trim::run(&args, context).await,
         TopicCommand::Groups(args) => groups::run(&args, context).await,
         TopicCommand::Producers(args) => producers::run(&args, context).await,
-        TopicCommand::Get(GetArgs { names }) if names.is_empty() => {
+        TopicCommand::Get(GetArgs { topics }) if topics.is_empty() && !topics.is_pattern() => {
             list::run(&list::ListArgs::default(), context).await
         }
-        TopicCommand::Get(GetArgs { names }) => {
-            describe::run(&describe::DescribeArgs::of(names), context).await
+        TopicCommand::Get(GetArgs { topics }) => {
+            describe::run(&describe::DescribeArgs::of(topics), context).await
         }
     }
 }

@@ -10,6 +10,7 @@ use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::{Selected, TopicSelection};
+use crate::output::Fetched;
 
 declare!("offset list", selects: Cluster, needs: [Brokers], covers: Visible);
 
@@ -43,8 +44,9 @@ struct TopicOffsetRow {
     timestamp_ms: Option<i64>,
     /// The epoch of the leader that wrote it; null when it is not known.
     leader_epoch: Option<i32>,
-    /// Log start offset; null with `--at`.
-    start: Option<i64>,
+    /// Log start offset; absent with `--at`, unless the line names it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    start: Fetched<i64>,
     /// True without `--at`, when `offset` is the end.
     #[serde(skip)]
     is_range: bool,
@@ -54,7 +56,7 @@ struct TopicOffsetRow {
 const RANGE_COLUMNS: Columns<TopicOffsetRow> = &[
     ("TOPIC", |row| Cell::text(&row.topic)),
     ("PARTITION", |row| Cell::number(row.partition)),
-    ("START", |row| Cell::maybe(row.start)),
+    ("START", |row| Cell::maybe(row.start.flatten())),
     ("END|OFFSET", |row| Cell::maybe(row.offset)),
     ("AT", |row| Cell::text(&row.at)),
     ("TIMESTAMP", |row| Cell::time(row.timestamp_ms)),
@@ -167,8 +169,8 @@ pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliE
         client.offsets_now(&asked, isolation).await
     };
     let is_range = args.at.is_empty();
-    // Only a range needs the start offsets.
-    let needing_start: &[TopicPartition] = if is_range { &partitions } else { &[] };
+    let shows_start = is_range || context.view.asks_for(&["start"]);
+    let needing_start: &[TopicPartition] = if shows_start { &partitions } else { &[] };
 
     for wanted in args.positions()? {
         let (found, starts) = tokio::join!(
@@ -184,14 +186,14 @@ pub async fn run(args: &OffsetsArgs, context: &mut Context) -> Result<Exit, CliE
                 offset: found.offset.map(|offset| offset.0),
                 timestamp_ms: found.timestamp_ms,
                 leader_epoch: found.leader_epoch.map(|epoch| epoch.0),
-                start: start.map(|offset| offset.0),
+                start: shows_start.then_some(start.map(|offset| offset.0)),
                 is_range,
             });
         }
     }
 
     report.items.sort_by(|a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
-    context.show(&report)
+    context.show_list(report)
 }
 
 /// Names the option for a group in the failure of each topic that has the name of one.

@@ -41,5 +41,5 @@ pub async fn run(args: &ProducersArgs, context: &mut Context) -> Result<Exit, Cl
         measure::selected_partitions(&topics, args.partitions.as_ref()).into_iter().collect();
     let client = context.client().await?;
     report.items = rows(&client, &partitions, args.broker.map(NodeId), &mut report.failures).await;
-    context.show(&report)
+    context.show_list(report)
 }

@@ -6,8 +6,8 @@
 //! for the end to remove the throttle, and elects the planned leaders.
 
 use std::collections::BTreeSet;
+use std::num::NonZeroU16;
 
-use kr_client::cluster_view::Topic;
 use kr_ops::change::ReplicaMoves;
 use kr_ops::reassign::execution::ExecutionOptions;
 use kr_ops::reassign::plan::{Caveat, Move, PlanRequest, Strategy};
@@ -21,6 +21,7 @@ use crate::change::reassignment::{
     BalanceArg, add_elections, earlier_runs, end_earlier_throttles, make_plan,
 };
 use crate::commands::prelude::*;
+use crate::inputs::selection::counted_topics::CountedTopics;
 use crate::inputs::selection::exclusions::BrokerExclusionArgs;
 
 declare!("topic set-rf", selects: Cluster, needs: []);
@@ -28,23 +29,21 @@ declare!("topic set-rf", selects: Cluster, needs: []);
 const EXAMPLES: &str = "\
 Examples:
   kr topic set-rf orders 3 --dry-run
-  kr topic set-rf orders 2 -t payments --yes
+  kr topic set-rf orders payments 2 --yes
+  kr topic set-rf crm. 3 --prefix
+  kr topic list --where 'replication_factor < 3' -o name | kr topic set-rf - 3 --yes
   kr topic set-rf orders 3 --throttle 50MiB/s";
+
+const OPERANDS: &str =
+    "Topics, then the new number of replicas per partition; `-` reads topics from standard input";
 
 /// Arguments of `kr topic set-rf`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
+#[command(mut_arg("given", |given| given.value_name("TOPIC.. REPLICAS").help(OPERANDS)))]
 pub struct SetRfArgs {
-    /// Name of the topic; add more with -t
-    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
-    topic: String,
-    /// New number of replicas per partition
-    #[arg(value_name = "REPLICAS", value_parser = clap::value_parser!(u16).range(1..))]
-    #[arg(add = Names::FreeText)]
-    replicas: u16,
-    /// Another topic; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: CountedTopics,
     #[command(flatten)]
     exclusions: BrokerExclusionArgs,
     /// Balance the number of replicas per broker, or their bytes
@@ -92,6 +91,7 @@ impl ReplicationFactorRow {
 
 impl Item for ReplicationFactorRow {
     const KIND: &'static str = "kr.topic.set-rf/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("TOPIC", |row| Cell::text(&row.topic)),
         ("PARTITION", |row| Cell::number(row.partition)),
@@ -100,7 +100,7 @@ impl Item for ReplicationFactorRow {
         ("TO COPY", |row| Cell::maybe(row.bytes.map(human_bytes))),
         ("OUTCOME", |row| Cell::text(row.outcome)),
     ];
-    const IF_EMPTY: &str = "every partition already has this replication factor";
+    const IF_EMPTY: &str = "nothing to change";
 }
 
 published!(ReplicationFactorRow, "topic set-rf");
@@ -109,15 +109,17 @@ published!(ReplicationFactorRow, "topic set-rf");
 pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliError> {
     let is_dry_run = args.change.dry_run;
     let mut report = Report { applied: Some(!is_dry_run), ..Report::default() };
+    let (selection, replicas) = args.topics.split::<NonZeroU16>("replication factor")?;
     let client = context.client_to_change().await?;
-    let topics = select_topics(&client, args, &mut report.failures).await?;
+    let with_internal = false;
+    let topics = selection.find_to_change(context, with_internal, &mut report.failures).await?;
     if topics.is_empty() {
         return context.show::<ReplicationFactorRow>(&report);
     }
 
     let plan_cluster = plan_cluster::describe_cluster(&client, context).await?;
     let names: BTreeSet<String> = topics.iter().map(|topic| topic.name.clone()).collect();
-    let factor = usize::from(args.replicas);
+    let factor = usize::from(replicas.get());
     let request = PlanRequest {
         topics: Some(names.clone()),
         exclusions: (&args.exclusions).into(),
@@ -170,14 +172,4 @@ pub async fn run(args: &SetRfArgs, context: &mut Context) -> Result<Exit, CliErr
         context.status("new replicas are being copied; follow the progress with `kr reassign status`");
     }
     context.show(&report)
-}
-
-async fn select_topics(
-    client: &Client,
-    args: &SetRfArgs,
-    failures: &mut Vec<Failure>,
-) -> Result<Vec<Topic>, CliError> {
-    let names: BTreeSet<&str> = args.topics.iter().chain([&args.topic]).map(String::as_str).collect();
-    let described = client.describe_topics(&names.into_iter().collect::<Vec<_>>()).await?;
-    Ok(successes(described, failures).into_iter().map(|(_, topic)| topic).collect())
 }

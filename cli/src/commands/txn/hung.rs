@@ -11,6 +11,7 @@ use kr_text::duration::parse_duration;
 use kr_wire::fetch::IsolationLevel;
 
 use crate::commands::prelude::*;
+use crate::inputs::selection::patterns::TopicFilter;
 
 declare!("txn hung", selects: Cluster, needs: []);
 
@@ -24,9 +25,8 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct HungArgs {
-    /// Only search this topic; may be repeated [default: all]
-    #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
-    topics: Vec<String>,
+    #[command(flatten)]
+    topics: TopicFilter,
     /// Ignore transactions with writes within this time; use transaction.max.timeout.ms of the brokers
     #[arg(long, value_name = "DURATION", default_value = "15m", value_parser = parse_duration)]
     older_than: Duration,
@@ -77,9 +77,10 @@ published!(HungTransactionRow, "txn hung");
 
 /// Runs `kr txn hung`: lists the hanging transactions, and with `--abort` aborts them.
 pub async fn run(args: &HungArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let topics = args.topics.names(context).await?;
     let client = context.client().await?;
     let mut report = Report::default();
-    let partitions = select_partitions(&client, &args.topics, &mut report.failures).await?;
+    let partitions = select_partitions(&client, &topics, &mut report.failures).await?;
     let older_ms = i64::try_from(args.older_than.as_millis()).unwrap_or(i64::MAX);
     let before_ms = Timestamp::now().as_millisecond().saturating_sub(older_ms);
     let found = client.open_transactions(&partitions, before_ms).await;

@@ -101,5 +101,5 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     for (broker, error) in listed.failures {
         report.failures.push(Failure::of(broker.to_string(), &error));
     }
-    context.show(&report)
+    context.show_list(report)
 }

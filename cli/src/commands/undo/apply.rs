@@ -71,6 +71,7 @@ struct UndoRow {
 
 impl Item for UndoRow {
     const KIND: &'static str = "kr.undo.apply/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("TARGET", |row| Cell::text(&row.target)),
         ("BEFORE|NOW", |row| Cell::text(&row.now)),
@@ -80,6 +81,10 @@ impl Item for UndoRow {
         }),
     ];
     const IF_EMPTY: &str = "nothing to undo";
+
+    fn exceeds_review(&self) -> bool {
+        self.changed_since
+    }
 }
 
 published!(UndoRow, "undo");

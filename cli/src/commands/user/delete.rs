@@ -36,6 +36,7 @@ struct UserDeleteRow {
 
 impl Item for UserDeleteRow {
     const KIND: &'static str = "kr.user.delete/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("USER|NAME", |row| Cell::text(&row.name)),
         ("MECHANISM", |row| Cell::text(row.mechanism)),

@@ -13,7 +13,7 @@ pub struct ListArgs {
     names: Vec<String>,
 }
 
-published_as! { UserRow, UserRow::table:
+published_as! { UserRow, UserRow::table, is_in_review = false:
     UserListRow = "kr.user.list/v1", "user list", "no users with SCRAM credentials";
 }
 
@@ -25,5 +25,5 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     let mut report = Report::<UserListRow>::default();
     let users = successes(users, &mut report.failures).into_iter();
     report.items = users.map(|(name, credentials)| UserRow::of(name, &credentials).into()).collect();
-    context.show(&report)
+    context.show_list(report)
 }

@@ -4,7 +4,11 @@ use clap::Args;
 use kr_ops::reassign::plan::Exclusions;
 
 use super::brokers::BrokerSet;
-use crate::declaration::Names;
+use super::names::TopicNames;
+use super::patterns::PatternArgs;
+use crate::context::Context;
+use crate::declaration::{Dash, Names};
+use crate::error::CliError;
 
 /// `--exclude-broker`
 #[derive(Debug, Args)]
@@ -17,8 +21,8 @@ pub struct BrokerExclusionArgs {
 /// `--exclude-topic` and `--exclude-broker`
 #[derive(Debug, Args)]
 pub struct ExclusionArgs {
-    /// Leave out these topics; * matches any text
-    #[arg(long = "exclude-topic", value_name = "TOPICS", value_delimiter = ',', add = Names::TOPICS)]
+    /// Leave out these topics; * matches any text; `-` reads them from standard input
+    #[arg(long = "exclude-topic", value_name = "TOPICS", add = Names::TOPICS, add = Dash::AsTyped)]
     excluded_topics: Vec<String>,
     #[command(flatten)]
     brokers: BrokerExclusionArgs,
@@ -30,8 +34,22 @@ impl From<&BrokerExclusionArgs> for Exclusions {
     }
 }
 
-impl From<&ExclusionArgs> for Exclusions {
-    fn from(args: &ExclusionArgs) -> Self {
-        Self { topics: args.excluded_topics.clone(), ..Self::from(&args.brokers) }
+impl ExclusionArgs {
+    /// Returns the exclusions, with the matching topics in place of patterns.
+    pub async fn read(&self, patterns: PatternArgs, context: &mut Context) -> Result<Exclusions, CliError> {
+        let mut exclusions = Exclusions::from(&self.brokers);
+        if self.excluded_topics.is_empty() {
+            return match patterns.is_set() {
+                true => Err(CliError::usage(format!("{} needs the names of topics", patterns.option()))),
+                false => Ok(exclusions),
+            };
+        }
+
+        let values = TopicNames::of(self.excluded_topics.clone()).read(context)?;
+        exclusions.topics = match patterns.is_set() && !values.is_empty() {
+            true => patterns.excluded_names(&values, context).await?,
+            false => PatternArgs::default().split(&values)?,
+        };
+        Ok(exclusions)
     }
 }

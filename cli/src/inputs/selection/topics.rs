@@ -1,8 +1,7 @@
 //! Selection of topics: literal names, or patterns if requested by an option.
 //!
 //! A name is never interpreted as a pattern by default, because `.` is common in topic names and matches any character
-//! in a regular expression. Regular expressions must match the whole name, and the matching topics are printed before
-//! they are used.
+//! in a regular expression. Regular expressions must match the whole name.
 
 use std::collections::BTreeSet;
 
@@ -18,6 +17,7 @@ use kr_text::list::{comma_separated, first_few};
 use kr_wire::ids::{TopicId, parse_uuid_text};
 
 use super::names::TopicNames;
+use super::patterns::PatternArgs;
 use crate::context::Context;
 use crate::error::CliError;
 
@@ -29,12 +29,8 @@ const PRINTED_NAMES_MAX: usize = 20;
 pub struct TopicSelection {
     #[command(flatten)]
     names: TopicNames,
-    /// Treat names as regular expressions that match whole names
-    #[arg(long, conflicts_with = "prefix")]
-    regex: bool,
-    /// Treat names as name prefixes
-    #[arg(long)]
-    prefix: bool,
+    #[command(flatten)]
+    patterns: PatternArgs,
     /// True if the command deletes the topics or their records.
     #[arg(skip)]
     is_for_deletion: bool,
@@ -45,13 +41,8 @@ pub type Selected = Vec<(String, Result<Topic, Error>)>;
 
 impl TopicSelection {
     /// Selects topics by names that the command has already parsed.
-    pub fn of(names: Vec<String>, regex: bool, prefix: bool) -> Self {
-        Self { names: TopicNames::of(names), regex, prefix, is_for_deletion: false }
-    }
-
-    /// Selects topics by their literal names.
-    pub fn named(names: TopicNames) -> Self {
-        Self { names, ..Self::default() }
+    pub fn of(names: Vec<String>, patterns: PatternArgs) -> Self {
+        Self { names: TopicNames::of(names), patterns, is_for_deletion: false }
     }
 
     /// Returns the selection for a command that deletes. As with hidden files in a shell, its patterns match the topics of
@@ -63,34 +54,29 @@ impl TopicSelection {
     /// Returns the selected topics. Patterns match internal topics only if `with_internal` is true; literal names
     /// always do.
     pub async fn find(&self, context: &mut Context, with_internal: bool) -> Result<Selected, CliError> {
+        let found = self.find_silently(context, with_internal).await?;
+        // The review of a deletion names its topics.
+        if self.is_pattern() && (found.is_empty() || !self.is_for_deletion) {
+            print_matched_topics(context, &found);
+        }
+        Ok(found)
+    }
+
+    async fn find_silently(&self, context: &mut Context, with_internal: bool) -> Result<Selected, CliError> {
         let names = self.names.read(context)?;
-        let client = context.client().await?;
-        if !self.regex && !self.prefix {
+        if !self.is_pattern() {
             // No topic can have such a name, so it gets a hint when the command has failed.
             let wildcards = names.iter().filter(|name| name.contains('*'));
             context.ui.unknown.extend(wildcards.map(|name| ResourceName::Topic(name.clone())));
 
             let names: Vec<&str> = names.iter().map(String::as_str).collect();
-            return Ok(client.describe_topics(&names).await?);
+            return Ok(context.client().await?.describe_topics(&names).await?);
         }
-        let patterns = names
-            .iter()
-            .map(|name| NamePattern::read(name, self.regex, self.prefix))
-            .collect::<Result<Vec<_>, _>>()?;
-        let scopes: Vec<_> = patterns.iter().map(NamePattern::scope).collect();
-        let mut topics = client.list_topics_for(&scopes).await?;
-        let matches = |topic: &Topic| patterns.iter().any(|pattern| pattern.matches(&topic.name));
-        topics.retain(|topic| matches(topic) && (with_internal || !topic.is_internal));
-        if !topics.is_empty() {
-            let is_unmatched =
-                |pattern: &NamePattern| topics.iter().all(|topic| !pattern.matches(&topic.name));
-            let unmatched = names.iter().zip(&patterns).filter(|(_, pattern)| is_unmatched(pattern));
-            unmatched.for_each(|(name, _)| context.note(format!("no topic matches \"{name}\"")));
-        }
+
+        let mut topics = self.patterns.matching_topics(&names, with_internal, context).await?;
         if self.is_for_deletion && !with_internal {
-            leave_out_system_topics(&mut topics, &patterns, context);
+            leave_out_system_topics(&mut topics, &self.patterns.parse(&names)?, context);
         }
-        print_matched_topics(context, &topics);
         Ok(topics.into_iter().map(|topic| (topic.name.clone(), Ok(topic))).collect())
     }
 
@@ -149,18 +135,28 @@ impl TopicSelection {
             context.client_to_change().await?;
         }
 
-        let mut found = self.find(context, with_internal).await?;
+        // The review names the topics.
+        let mut found = self.find_silently(context, with_internal).await?;
+        if self.is_pattern() && found.is_empty() {
+            print_matched_topics(context, &found);
+        }
         Box::pin(confirm_absence(&context.client().await?, &mut found)).await?;
         Ok(successes(found, failures).into_iter().map(|(_, topic)| topic).collect())
     }
 
     /// Returns the names as they were typed and as patterns, for topics that are not in a cluster.
     pub fn patterns(&self, context: &mut Context) -> Result<Vec<(String, NamePattern)>, CliError> {
-        let names = if self.is_empty() { Vec::new() } else { self.names.read(context)? };
-        names
-            .into_iter()
-            .map(|name| NamePattern::read(&name, self.regex, self.prefix).map(|found| (name, found)))
-            .collect()
+        if self.is_empty() && !self.is_pattern() {
+            return Ok(Vec::new());
+        }
+        let names = self.names.read(context)?;
+        let patterns = self.patterns.parse(&names)?;
+        Ok(names.into_iter().zip(patterns).collect())
+    }
+
+    /// Returns the meaning of the names.
+    pub fn pattern_args(&self) -> PatternArgs {
+        self.patterns
     }
 
     /// Removes and returns the arguments that are keys of topic configs, as in `orders retention.ms`.
@@ -175,14 +171,14 @@ impl TopicSelection {
 
     /// Returns the patterns with their option, if the command line has all of them.
     pub fn typed_patterns(&self) -> Option<String> {
-        let option = if self.regex { "--regex" } else { "--prefix" };
+        let option = self.patterns.option();
         let patterns = self.names.typed()?.join(" ");
         self.is_pattern().then(|| format!("{option} {patterns}"))
     }
 
     /// Returns true if the names are patterns.
     pub fn is_pattern(&self) -> bool {
-        self.regex || self.prefix
+        self.patterns.is_set()
     }
 }
 
@@ -199,8 +195,8 @@ fn leave_out_system_topics(topics: &mut Vec<Topic>, patterns: &[NamePattern], co
 }
 
 /// Prints the topics that matched a pattern.
-fn print_matched_topics(context: &mut Context, topics: &[Topic]) {
-    let names = first_few(topics.iter().map(|topic| &topic.name), PRINTED_NAMES_MAX);
+fn print_matched_topics(context: &mut Context, topics: &Selected) {
+    let names = first_few(topics.iter().map(|(name, _)| name), PRINTED_NAMES_MAX);
     let line = match topics.len() {
         0 => "matched no topics".to_owned(),
         1 => format!("matched 1 topic: {names}"),

@@ -105,7 +105,7 @@ fn restore_asks_if_retention_would_delete_records_and_fills_an_emptied_topic() {
     clusters.done("topic trim orders -c new --to end --yes");
     clusters.says(&format!("{restore} --verify"), 0, &["has been emptied"]);
     assert_eq!(clusters.values("orders -c new -p 0"), "2 3 4 5 6 7 8 9");
-    assert_eq!(clusters.done("offset export billing -c new"), "billing,orders,0,11\n");
+    assert_eq!(clusters.done("offset export billing -c new"), "orders,0,11\n");
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn partitions_are_added_with_yes_and_the_others_are_copied_without() {
     clusters.says(
         &format!("{COPY} --dry-run"),
         0,
-        &["with --yes", "may move to other partitions", "orders: from 2 to 3 partitions"],
+        &["with --yes", "may move to other partitions", "partitions 2 -> 3"],
     );
     clusters.says(&format!("{COPY} --verify --strict --yes"), 0, &["now has 3 partitions"]);
     assert_eq!(clusters.values("orders -c new -p 2"), "20");
@@ -134,11 +134,11 @@ fn dry_run_lists_only_the_configs_that_change() {
     let dry_run = format!("{COPY} --dry-run");
     clusters.done("topic create orders -c old -p 1 -C retention.ms=1000000");
     clusters.done(COPY);
-    assert!(!super::text(&clusters.kr(&dry_run).stderr).contains("retention.ms"));
+    assert!(!crate::page(&clusters.kr(&dry_run)).contains("retention.ms"));
     assert!(clusters.done(&dry_run).contains("nothing new"));
 
     clusters.done("topic config set orders retention.ms=2000000 -c old --yes");
-    clusters.says(&dry_run, 0, &["retention.ms", "1000000", "2000000"]);
+    clusters.says(&dry_run, 0, &["retention.ms 1000s -> 2000s"]);
     assert!(clusters.done(&dry_run).contains("would be changed"));
     assert!(clusters.done(&format!("{COPY} --yes")).contains("changed"));
 }

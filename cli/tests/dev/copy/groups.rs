@@ -62,9 +62,9 @@ fn group_skips_records_of_the_target_only_after_a_review_with_their_number() {
 
     clusters.says(&format!("{append} --dry-run"), 0, &["skips 6 unread records in orders"]);
     clusters.says(&append, 6, &["did not move group \"billing\" past 6 unread records"]);
-    assert_eq!(offset(), "billing,orders,0,4\n");
+    assert_eq!(offset(), "orders,0,4\n");
     clusters.says(&format!("{append} --yes"), 0, &["skips 6 unread records"]);
-    assert_eq!(offset(), "billing,orders,0,13\n");
+    assert_eq!(offset(), "orders,0,13\n");
 
     // The offset is now the copy's own, and the next run finds further records of the target.
     clusters.produce("orders -c new -p 0", 110..112);
@@ -74,7 +74,7 @@ fn group_skips_records_of_the_target_only_after_a_review_with_their_number() {
     clusters.says(COPY, 6, &["past 2 unread records"]);
     clusters.forget();
     clusters.says(&format!("{append} --dry-run"), 0, &["skips 2 unread records", "with --yes"]);
-    assert_eq!(offset(), "billing,orders,0,13\n");
+    assert_eq!(offset(), "orders,0,13\n");
 }
 
 #[test]
@@ -104,7 +104,7 @@ fn copy_within_one_cluster_changes_groups_only_on_request() {
             &["--all-groups"],
         );
     }
-    assert_eq!(clusters.done("offset export billing -c old"), "billing,orders,0,5\n");
+    assert_eq!(clusters.done("offset export billing -c old"), "orders,0,5\n");
 
     for (index, option) in ["--all-groups", "-g billing"].iter().enumerate() {
         let copied = clusters.item(&format!("copy orders -c old --from old --as copy-{index} {option}"));
@@ -120,9 +120,9 @@ fn restore_into_the_original_topic_does_not_move_a_rewound_group_unasked() {
     clusters.done("group reset billing -c old -t orders:0 --to 3 --yes");
 
     clusters.says(restore, 6, &["did not replace the offsets"]);
-    assert_eq!(clusters.done("offset export billing -c old"), "billing,orders,0,3\n");
+    assert_eq!(clusters.done("offset export billing -c old"), "orders,0,3\n");
     clusters.says(&format!("{restore} --yes"), 0, &["are replaced"]);
-    assert_eq!(clusters.done("offset export billing -c old"), "billing,orders,0,5\n");
+    assert_eq!(clusters.done("offset export billing -c old"), "orders,0,5\n");
 }
 
 #[test]

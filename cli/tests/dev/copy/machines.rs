@@ -91,7 +91,7 @@ fn moving_start_without_progress_fails_for_partitions_that_have_no_copy() {
     let copy = "copy orders --from old --to new --offset=-2 --no-groups";
     clusters.done(copy);
     clusters.produce("orders -c old -p 1", 0..5);
-    assert!(!super::text(&clusters.kr(&format!("{copy} --dry-run")).stderr).contains("gap"));
+    assert!(!crate::page(&clusters.kr(&format!("{copy} --dry-run"))).contains("gap"));
     clusters.forget();
     clusters.says(copy, 3, &["orders-1 starts at offset 3, and may have a gap"]);
 }

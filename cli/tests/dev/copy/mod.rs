@@ -71,7 +71,7 @@ impl Clusters {
     #[track_caller]
     fn says(&self, line: &str, code: i32, texts: &[&str]) {
         let output = self.kr(line);
-        let message = text(&output.stderr);
+        let message = if line.contains("--dry-run") { crate::page(&output) } else { text(&output.stderr) };
         assert_eq!(output.status.code(), Some(code), "{line}: {message}");
         assert!(texts.iter().all(|part| message.contains(part)), "{line}: {message}");
     }
@@ -135,7 +135,7 @@ fn second_run_copies_what_is_new_and_does_not_rewind_a_group() {
     assert_eq!(clusters.done("topic list -c new -o name"), "");
     let first = clusters.item(copy);
     assert_eq!((&first["records"], &first["offsets"][0]["target"]), (&8.into(), &3.into()));
-    assert_eq!(clusters.done("diff old new --section topics,configs"), "no differences\n");
+    assert_eq!(clusters.done("diff old new --section topics,configs"), "From old to new: no differences\n");
 
     clusters.produce("orders -c old -p 0", 10..12);
     assert_eq!(clusters.values("orders -c new -g billing --commit -n 2"), "5 6");
@@ -241,7 +241,7 @@ fn undo_says_that_appended_records_stay() {
     let clusters = Clusters::with_orders("");
     clusters.done("consume orders -c old -g billing --commit");
     clusters.done("copy orders --from old --to new");
-    assert!(!text(&clusters.kr("undo last -c new --dry-run").stderr).contains("stay"));
+    assert!(!crate::page(&clusters.kr("undo last -c new --dry-run")).contains("stay"));
 
     clusters.done("copy orders --from new --to old --append -g billing --yes");
     clusters.says("undo last -c old --dry-run", 0, &["records that the copy added to existing topics stay"]);
@@ -255,8 +255,8 @@ fn undo_counts_skipped_records_from_the_current_offset() {
     clusters.says("undo last -c old --dry-run", 0, &[", skips "]);
 
     clusters.done("consume orders -c old -g billing --commit");
-    let review = text(&clusters.kr("undo last -c old --dry-run --unsafe").stderr);
-    assert!(review.contains("would undo") && !review.contains(", skips "), "{review}");
+    let review = crate::page(&clusters.kr("undo last -c old --dry-run --unsafe"));
+    assert!(review.contains("Would undo") && !review.contains(", skips "), "{review}");
 }
 
 #[test]

@@ -227,7 +227,7 @@ fn review_warns_if_an_older_schema_would_become_the_latest() {
     let dry_run = "copy orders --from old --to new --dry-run --as";
     clusters.says(&format!("{dry_run} ahead"), 0, &["version 1 of the source becomes the latest schema"]);
     for name in ["behind", "empty"] {
-        let message = super::text(&clusters.kr(&format!("{dry_run} {name}")).stderr);
+        let message = crate::page(&clusters.kr(&format!("{dry_run} {name}")));
         assert!(message.contains("gets a new version") && !message.contains("latest"), "{message}");
     }
 }
@@ -282,6 +282,6 @@ fn review_warns_if_a_deleted_version_would_return_and_lists_no_schema_of_a_refus
     clusters.done("topic create refused -c new -p 1");
     clusters.produce("refused -c new", 0..1);
 
-    let review = super::text(&clusters.kr("copy orders refused --from old --to new --dry-run").stderr);
+    let review = crate::page(&clusters.kr("copy orders refused --from old --to new --dry-run"));
     assert!(review.contains("the target has deleted it") && !review.contains("refused-value"), "{review}");
 }

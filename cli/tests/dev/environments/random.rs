@@ -12,6 +12,7 @@ use crate::{User, seeds};
 const DIFFERENT: i32 = 3;
 
 #[test]
+#[expect(clippy::print_stderr, reason = "a failure names its seed")]
 fn generated_files_have_the_effect_of_their_model() {
     let user = User::with_cluster_file("topics: []", &["--set", "num.partitions=1"]);
     for seed in seeds(0..8) {

@@ -75,9 +75,9 @@ fn visible_lines(shown: &str) -> String {
 
 /// Returns true if the dry run has a line of the question. For an effect, a row of the table with its facts is enough.
 fn is_in_dry_run(line: &str, dry_run: &str, names: &Words<'_>) -> bool {
-    if let Some(heading) = line.strip_prefix("about to ") {
+    if let Some(heading) = line.strip_prefix("About to ") {
         let action = heading.rsplit_once(" in context ").map_or(heading, |(action, _)| action);
-        return dry_run.contains(action.trim_end_matches(':'));
+        return dry_run.contains(action);
     }
     if dry_run.contains(line.trim()) {
         return true;
@@ -89,12 +89,12 @@ fn is_in_dry_run(line: &str, dry_run: &str, names: &Words<'_>) -> bool {
         names.contains(word) || word.contains(|letter: char| letter.is_numeric() || letter == '.')
     });
     facts.extend(line.split(" -> ").skip(1).filter_map(|value| value.split(' ').next()).flat_map(words_of));
-    let is_effect = line.starts_with("  ");
+    let is_effect = line.starts_with([' ', '+', '~', '-']);
     if !is_effect || facts.is_empty() {
         return false;
     }
 
-    let lines = dry_run.lines().filter(|line| !line.starts_with("would "));
+    let lines = dry_run.lines().filter(|line| !line.starts_with("Would "));
     let (warnings, rows): (Vec<_>, Vec<_>) = lines.partition(|line| line.starts_with("warning: "));
     let warned: Words<'_> = warnings.into_iter().flat_map(words_of).collect();
     rows.into_iter().any(|row| facts.is_subset(&(&words_of(row) | &warned)))
@@ -175,7 +175,7 @@ fn dry_run_and_question_tell_the_real_difference() {
 
 #[test]
 fn effect_counts_as_printed_only_with_all_its_facts_in_one_row() {
-    let dry_run = "would change 1 topic:\nTOPIC  BEFORE  AFTER\norders  2  4\nidle  1  3\n";
+    let dry_run = "Would change 1 topic\nTOPIC  BEFORE  AFTER\norders  2  4\nidle  1  3\n";
     let names = Words::from(["orders", "idle"]);
 
     assert!(is_in_dry_run("  orders: from 2 to 4 partitions", dry_run, &names));

@@ -29,7 +29,7 @@ fn repeated_run_elects_only_the_leaders_of_the_plan() {
     let (fixture, run) = moved_without_election("max_blast = 2");
 
     let preview = fixture.line(&format!("{run} --dry-run"));
-    assert!(preview.stderr.contains("would elect the planned leader of 2 partitions"), "{}", preview.page());
+    assert!(preview.stdout.contains("Would elect the planned leader of 2 partitions"), "{}", preview.page());
     // Without a terminal, nobody can be asked.
     assert_only_warns(&fixture, &run);
     assert_eq!(leaders(&fixture), [2, 2, 2]);

@@ -17,7 +17,7 @@ fn undo_without_an_id_shows_the_change_and_asks() {
     assert_eq!(fixture.line("undo --dry-run").code, 0);
     let declined = fixture.at_terminal("no\n", &["undo"]);
     assert!(
-        declined.stderr.contains("about to undo") && declined.stderr.contains("orders"),
+        declined.stderr.contains("About to undo") && declined.stderr.contains("orders"),
         "{}",
         declined.page()
     );

@@ -85,7 +85,10 @@ fn tiered_records_are_judged_by_a_search_by_time() {
 #[test]
 fn review_of_a_deletion_counts_tiered_records_and_shows_no_local_size() {
     let tiered = with_tiered_records(1_000).at_terminal("n\n", &["topic", "delete", "orders"]).page();
-    assert!(tiered.contains("6 records, 2 of them in tiered storage, size unknown"), "{tiered}");
+    assert!(
+        tiered.contains("6 records, 2 of them in tiered storage") && tiered.contains("size unknown"),
+        "{tiered}"
+    );
 
     let local = with_old_records().at_terminal("n\n", &["topic", "delete", "orders"]).page();
     assert!(
@@ -131,7 +134,7 @@ fn groups_that_a_proxy_hides_are_unknown() {
     let listed = fixture.line(LIST_UNUSED);
     assert!(listed.code != 0 && listed.stdout.is_empty(), "{}", listed.page());
     let deletion = fixture.at_terminal("n\n", &["topic", "delete", "orders"]).page();
-    assert!(deletion.contains("groups unknown"), "{deletion}");
+    assert!(deletion.contains("which other groups may read"), "{deletion}");
     let trim = fixture.line("topic trim orders --to end --dry-run").page();
     assert!(trim.contains("not all groups could be examined"), "{trim}");
 }

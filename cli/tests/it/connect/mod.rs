@@ -170,7 +170,7 @@ fn apply_shows_the_difference_and_can_be_undone() {
     project.expect("connect apply ~/archive.properties", 0, "archive    updated  running");
     project.expect("connect apply ~/archive.properties", 0, "unchanged");
     assert!(project.journal().contains("(hidden)"));
-    project.expect("undo LAST_ID", 3, "file=/missing/out");
+    project.expect("undo LAST_ID", 3, "file /out -> /missing/out");
     assert_eq!(project.config("archive"), before);
 }
 
@@ -312,7 +312,11 @@ fn undo_changes_no_key_without_the_earlier_secret() {
     assert_eq!(project.config("archive")["file"], "/out");
     assert_eq!(project.config("archive")["password"], "newer");
 
-    project.expect(&format!("{undo} --secret archive:password=file:~/secret"), 3, "password=(hidden)");
+    project.expect(
+        &format!("{undo} --secret archive:password=file:~/secret"),
+        3,
+        "password (hidden) -> (hidden)",
+    );
     assert_eq!(project.config("archive"), before);
     project.expect(&undo, 1, "already undone");
 }

@@ -8,7 +8,7 @@ const LIST_UNUSED: &str = "topic list --unused 30d -o name";
 
 fn project_with_topics(names: &str) -> Project {
     let project = Project::new();
-    project.expect(&format!("topic create {names} -C cleanup.policy=delete"), 0, "created");
+    project.expect(&format!("topic create {names} -C cleanup.policy=delete"), 0, "Created");
     project
 }
 

@@ -4,6 +4,7 @@
 //! The commands are listed in [`rows`] and run against the cluster in [`fixture`]. Each test runs all of them, or a
 //! sample if that is slow, and reports every command that breaks the rule.
 
+mod conditions;
 mod crossed_addresses;
 mod failed_requests;
 mod fixture;

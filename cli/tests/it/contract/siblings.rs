@@ -31,11 +31,12 @@ fn names_of_a_listing_are_read_by_the_next_command() {
 
 #[test]
 fn command_for_one_name_reads_one_and_refuses_more() {
+    const ARGUMENTS: &str = "-t orders --to earliest --dry-run";
     let test = TestRun::new();
-    let run = |input| test.run_in(with_input(input), "topic add-partitions", "- 4 --dry-run", &[]);
-    assert_eq!(run("orders\n").page(), test.run("topic add-partitions", "orders 4 --dry-run", &[]).page());
+    let run = |input| test.run_in(with_input(input), "group create", &format!("- {ARGUMENTS}"), &[]);
+    assert_eq!(run("new\n").page(), test.run("group create", &format!("new {ARGUMENTS}"), &[]).page());
 
-    let ran = run("orders\npayments\n");
+    let ran = run("new\nother\n");
     assert!(ran.code == 2 && ran.stderr.contains("takes one name"), "{}", ran.page());
 }
 
@@ -79,7 +80,7 @@ fn dry_run_lists_all_effects_in_each_format() {
     let run = |format| test.run("group reset", "billing -t orders:0 --to earliest --dry-run -o", &[format]);
 
     let table = run("table");
-    assert!(table.stdout.contains("orders") && table.stderr.contains("orders-0: 2 -> 0"), "{}", table.page());
-    assert!(table.stderr.contains("in total, reads 2 records again"), "{}", table.page());
-    assert!(run("name").stderr.contains("billing orders-0: 2 -> 0"));
+    assert!(table.stdout.contains("orders-0  2 -> 0"), "{}", table.page());
+    assert!(table.stdout.contains("in total, reads 2 records again"), "{}", table.page());
+    assert!(run("name").stderr.contains("billing orders-0  2 -> 0"));
 }

@@ -63,8 +63,9 @@ fn columns(page: &str) -> Vec<Vec<&str>> {
     columns
 }
 
-/// Fields that `-o wide` adds, and that only happen to equal another column in the fixture.
+/// Columns that only `-o wide` has, and that only happen to equal another column in the fixture.
 const COINCIDENCES: &[&str] = &[
+    "AFTER",
     "COMPACTED",
     "END",
     "LAG AT LEAST",
@@ -74,8 +75,11 @@ const COINCIDENCES: &[&str] = &[
     "OFFLINE",
     "OWN AFTER",
     "OWN BEFORE",
+    "READ AGAIN",
     "READ ONLY",
     "REASSIGNING",
+    "RECORDS",
+    "SKIPPED",
     "START",
 ];
 

@@ -178,7 +178,7 @@ impl std::fmt::Display for Acl {
         let Self { principal, operation, permission, resource_type, resource_name, .. } = self;
         write!(f, "{permission} {principal} {operation} on {resource_type} ")?;
         match self.pattern {
-            PatternType::Prefixed => write!(f, "\"{resource_name}\"...")?,
+            PatternType::Prefixed => write!(f, "prefix \"{resource_name}\"")?,
             _ if resource_name == "*" => f.write_str("*")?,
             _ => write!(f, "\"{resource_name}\"")?,
         }

@@ -8,7 +8,7 @@ use kr_client::undo::QuotaBefore;
 use kr_maps::CollectMap;
 
 use super::batch::Batch;
-use super::{count_objects, replicas};
+use super::replicas;
 use crate::acl::right::Right;
 use crate::change::{self, Intent, NewCredential, PartitionIncrease, Password, ReplicaMoves, Source};
 use crate::error::OpsError;
@@ -75,7 +75,6 @@ pub async fn of(
         changes,
         source: Source::Computed,
         wants_state: true,
-        action: Some(format!("change {}", count_objects(&objects))),
         targets: Some(objects.iter().map(Object::name).collect()),
         ..Intent::default()
     })

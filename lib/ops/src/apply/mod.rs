@@ -18,9 +18,10 @@ use std::collections::BTreeSet;
 
 use kr_text::count::counted;
 
-use crate::manifest::plan::{Change, ChangePlan};
+use crate::manifest::plan::{Action, Change, ChangePlan, Difference};
 use crate::manifest::{Object, Section};
 use crate::observer::Observer;
+use crate::review::row::{ReviewRow, Sign, Subject, describe_value};
 
 /// Tells the user about the objects that only `--prune` deletes.
 pub fn note_unpruned(plan: &ChangePlan, observer: &mut dyn Observer) {
@@ -28,9 +29,23 @@ pub fn note_unpruned(plan: &ChangePlan, observer: &mut dyn Observer) {
     if !objects.is_empty() {
         let objects = count_objects(&objects);
         observer.status(format!(
-            "on the cluster and in `scope`, but not in the files: {objects}; to delete, run `kr apply FILE --prune`"
+            "on the cluster and in `scope`, but not in the files: {objects}; to delete them, add --prune"
         ));
     }
+}
+
+/// Returns the row of a change that gets no review, with a remark after its values.
+pub fn unreviewed_row(change: &Change, remark: Option<&str>) -> ReviewRow {
+    let Difference { action, key, before, after } = change.difference();
+    let sign = match action {
+        Action::Create => Sign::Create,
+        Action::Update => Sign::Change,
+        Action::Delete => Sign::Delete,
+    };
+
+    let values = key.map(|key| describe_value(&key, before.as_deref(), after.as_deref()));
+    let parts = Vec::from_iter(values.as_deref().into_iter().chain(remark));
+    ReviewRow::new(sign, Subject::from(&change.object()), parts.join(", "))
 }
 
 /// Counts objects by section: `2 topics, 1 ACL`.

@@ -96,7 +96,7 @@ fn inherited_list(name: String, change: &KeyChange, wanted: &str) -> Failure {
     let KeyChange { key, target, .. } = change;
     let message = format!(
         "did not change {key} of {target}: Kafka ignores the inherited value {}, and would store {}",
-        format_value(change.before.as_ref(), false),
+        format_value(&change.key, change.before.as_ref(), false),
         change.shown_after()
     );
     let pair = shell::word(&format!("{key}={wanted}"));

@@ -12,6 +12,8 @@ use kr_kafka::configs::{Kind, TOPIC_KEYS, broker_key, is_same_value, normal_form
 use kr_kafka::secrets::{has_secret_url, is_harmless_config, is_password_config};
 use kr_wire::ids::NodeId;
 
+use crate::manifest::config_value::show_value;
+
 /// Function that returns the name of a resource for messages and failures.
 pub type TargetName = fn(&ConfigTarget) -> String;
 
@@ -52,7 +54,7 @@ impl KeyChange {
     }
 
     fn shown(&self, value: Option<&String>, is_default: bool) -> String {
-        if self.is_sensitive { "(secret)".to_owned() } else { format_value(value, is_default) }
+        if self.is_sensitive { "(secret)".to_owned() } else { format_value(&self.key, value, is_default) }
     }
 
     /// Calculates the effect of an edit on a resource with these configs.
@@ -193,12 +195,12 @@ fn is_secret_key(target: &ConfigTarget, key: &str, reported: Option<&ConfigEntry
     }
 }
 
-/// Formats a value and marks defaults.
-pub fn format_value(value: Option<&String>, is_default: bool) -> String {
-    match (value, is_default) {
+/// Formats the value of a config with its unit, and marks defaults.
+pub fn format_value(key: &str, value: Option<&String>, is_default: bool) -> String {
+    match (value.map(|value| show_value(key, value)), is_default) {
         (Some(value), true) => format!("{value} (default)"),
         (Some(value), false) if value.is_empty() => "(empty)".to_owned(),
-        (Some(value), false) => value.clone(),
+        (Some(value), false) => value.into_owned(),
         // Some defaults depend on several broker configs and are not reported.
         (None, true) => "the default".to_owned(),
         (None, false) => "unknown".to_owned(),

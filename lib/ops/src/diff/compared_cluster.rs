@@ -3,11 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{AclFilter, ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget, Listing};
+use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error, ErrorCode, Route};
 use kr_maps::CollectMap;
 
 use crate::config::entity::name_of;
 use crate::report::{Failure, hidden_failure, successes};
+use crate::topic::pattern::NamePattern;
 
 /// Value with its origin.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,6 +47,34 @@ impl From<Objects> for SectionContent {
     }
 }
 
+/// Topics to compare.
+#[derive(Clone, Copy, Debug)]
+pub struct ComparedTopics<'a> {
+    /// Names or patterns; empty for all topics.
+    pub patterns: &'a [NamePattern],
+    /// True to include Kafka's internal topics.
+    pub include_internal: bool,
+}
+
+impl ComparedTopics<'_> {
+    /// Returns the selected topics of a cluster, and the reason why some may be missing.
+    pub async fn list(self, client: &Client) -> Result<(Vec<Topic>, Vec<Failure>), Error> {
+        let scopes = Vec::from_iter(self.patterns.iter().map(NamePattern::scope));
+        let (mut topics, gap) = match scopes.is_empty() {
+            true => (client.list_topics().await?, client.hidden(Listing::Topics).await),
+            false => {
+                (client.list_topics_for(&scopes).await?, client.hidden_within(Listing::Topics, &scopes).await)
+            }
+        };
+
+        topics.retain(|topic| self.include_internal || !topic.is_internal);
+        topics.retain(|topic| {
+            scopes.is_empty() || self.patterns.iter().any(|pattern| pattern.matches(&topic.name))
+        });
+        Ok((topics, gap.iter().map(hidden_failure).collect()))
+    }
+}
+
 /// Compared data of a cluster.
 #[derive(Debug)]
 pub struct ComparedCluster {
@@ -54,13 +84,13 @@ pub struct ComparedCluster {
 
 impl ComparedCluster {
     /// Reads a cluster. Sections that cannot be read contain the error.
-    pub async fn read(client: &Client, sections: &[Section], include_internal: bool) -> Self {
+    pub async fn read(client: &Client, sections: &[Section], selected: ComparedTopics<'_>) -> Self {
         client.catch_up(&[]).await;
         let mut read = Vec::new();
         for section in sections {
             let objects = match section {
-                Section::Topics => topics(client, include_internal).await,
-                Section::Configs => configs(client, include_internal).await,
+                Section::Topics => topics(client, selected).await,
+                Section::Configs => configs(client, selected).await,
                 Section::Acls => acls(client).await.map(SectionContent::from),
                 Section::Quotas => quotas(client).await.map(SectionContent::from),
                 Section::Users => users(client).await.map(SectionContent::from),
@@ -97,15 +127,10 @@ pub async fn confirm_absent(client: &Client, section: Section, names: Vec<String
     }
 }
 
-async fn hidden(client: &Client, listing: Listing) -> Vec<Failure> {
-    client.hidden(listing).await.iter().map(hidden_failure).collect()
-}
-
-async fn topics(client: &Client, include_internal: bool) -> Result<SectionContent, Error> {
-    let mut topics = client.list_topics().await?;
-    topics.retain(|topic| include_internal || !topic.is_internal);
+async fn topics(client: &Client, selected: ComparedTopics<'_>) -> Result<SectionContent, Error> {
+    let (topics, gaps) = selected.list(client).await?;
     let reassignments = client.reassignments_of(&topics).await;
-    let object = |topic: kr_client::cluster_view::Topic| {
+    let object = |topic: Topic| {
         let replicas = reassignments.replication_factor(&topic);
         let facts = [
             ("partitions".to_owned(), ObjectValue::set(topic.partitions.len())),
@@ -113,20 +138,16 @@ async fn topics(client: &Client, include_internal: bool) -> Result<SectionConten
         ];
         (topic.name, ObjectValues::from(facts))
     };
-    Ok(SectionContent {
-        objects: topics.into_iter().map(object).collect_map(),
-        gaps: hidden(client, Listing::Topics).await,
-    })
+    Ok(SectionContent { objects: topics.into_iter().map(object).collect_map(), gaps })
 }
 
-async fn configs(client: &Client, include_internal: bool) -> Result<SectionContent, Error> {
-    let topics = client.list_topics().await?.into_iter();
-    let wanted = topics.filter(|topic| include_internal || !topic.is_internal);
-    let mut targets: Vec<ConfigTarget> = wanted.map(|topic| ConfigTarget::Topic(topic.name)).collect();
-    targets.push(ConfigTarget::BrokerDefault);
+async fn configs(client: &Client, selected: ComparedTopics<'_>) -> Result<SectionContent, Error> {
+    let (topics, mut gaps) = selected.list(client).await?;
+    let mut targets: Vec<ConfigTarget> =
+        topics.into_iter().map(|topic| ConfigTarget::Topic(topic.name)).collect();
+    targets.extend(selected.patterns.is_empty().then_some(ConfigTarget::BrokerDefault));
 
     let mut objects = Objects::new();
-    let mut gaps = hidden(client, Listing::Topics).await;
     let described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
     for (target, configs) in successes(described, &mut gaps) {
         let own = target.own_source();
@@ -178,7 +199,7 @@ async fn users(client: &Client) -> Result<Objects, Error> {
 
 async fn groups(client: &Client) -> Result<SectionContent, Error> {
     let (groups, failed) = client.list_groups().await?;
-    let mut gaps = hidden(client, Listing::Groups).await;
+    let mut gaps = Vec::from_iter(client.hidden(Listing::Groups).await.iter().map(hidden_failure));
     gaps.extend(failed.iter().map(|(broker, error)| Failure::of(format!("broker {broker}"), error)));
     let object = |group: kr_client::admin::GroupListing| {
         let kind = group.group_type.map(|kind| ("type".to_owned(), ObjectValue::set(kind)));

@@ -13,11 +13,13 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use self::compared_cluster::{
-    ComparedCluster, ObjectValues, Objects, Section, SectionContent, confirm_absent,
+    ComparedCluster, ComparedTopics, ObjectValues, Objects, Section, SectionContent, confirm_absent,
 };
 use crate::cluster::unconfirmed::outdated;
+use crate::config::entity::Entity;
 use crate::observer::Observer;
 use crate::report::{Failure, Report};
+use crate::review::row::{ACL, ReviewRow, Sign, Subject, describe_value};
 
 /// A difference.
 #[derive(Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -40,6 +42,33 @@ pub struct ClusterDifference {
 }
 
 impl ClusterDifference {
+    /// Returns the difference as a change from the first cluster to the second.
+    pub fn row(&self) -> ReviewRow {
+        let (sign, detail) = match (&self.key, &self.left_value) {
+            (Some(key), before) => {
+                (Sign::Change, describe_value(key, before.as_deref(), self.right_value.as_deref()))
+            }
+            (None, Some(_)) => (Sign::Delete, format!("only in {}", self.left)),
+            (None, None) => (Sign::Create, format!("only in {}", self.right)),
+        };
+        ReviewRow::new(sign, self.subject(), detail)
+    }
+
+    fn subject(&self) -> Subject {
+        let noun = match Section::ALL.into_iter().find(|section| section.name() == self.section) {
+            Some(Section::Configs) if let Ok(Entity(target)) = self.name.parse() => {
+                return Subject::from(&target);
+            }
+            Some(Section::Topics | Section::Configs) | None => "topic",
+            Some(Section::Acls) => ACL,
+            Some(Section::Quotas) => "quota",
+            Some(Section::Users) => "user",
+            Some(Section::Groups) => "group",
+            Some(Section::Features) => "feature",
+        };
+        Subject::new(noun, &self.name)
+    }
+
     /// Returns `SECTION/NAME`, or `SECTION/NAME/KEY` for a key.
     pub fn path(&self) -> String {
         match &self.key {
@@ -54,13 +83,13 @@ pub async fn compare_clusters(
     names: (&str, &str),
     clients: (&Client, &Client),
     selected: &[Section],
-    include_internal: bool,
+    topics: ComparedTopics<'_>,
     observer: &mut dyn Observer,
 ) -> Report<ClusterDifference> {
     let sections = if selected.is_empty() { &Section::ALL } else { selected };
     let (left, right) = tokio::join!(
-        ComparedCluster::read(clients.0, sections, include_internal),
-        ComparedCluster::read(clients.1, sections, include_internal),
+        ComparedCluster::read(clients.0, sections, topics),
+        ComparedCluster::read(clients.1, sections, topics),
     );
 
     let mut report = Report::default();

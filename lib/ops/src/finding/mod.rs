@@ -14,14 +14,18 @@ mod correction;
 mod loss;
 mod mistake;
 
+use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use kr_text::list::remainder;
+use kr_text::list::{first_few, remainder};
 use kr_text::message::{Level, Message};
 
 pub use self::correction::Correction;
 pub use self::loss::Loss;
 pub use self::mistake::{Mistake, Overrides};
+
+/// Smallest number of objects with equal changes that share a line. Fewer names are worth their lines.
+pub(crate) const FOLDED_MIN: usize = 4;
 
 /// Maximum number of findings of one kind that are printed.
 const PRINTED_MAX: usize = 10;
@@ -80,6 +84,8 @@ pub struct Finding {
     pub hints: Vec<String>,
     /// Corrections of the command line that remove a mistake.
     pub corrections: Vec<Correction>,
+    /// True if a row of the review has the same facts, so that a layout with the rows leaves the finding out.
+    pub repeats_row: bool,
     /// Identities of the harm in a saved plan, without the figures that change by themselves. Saved plans contain them,
     /// so a finding whose text changes must keep its key.
     pub(crate) keys: Vec<String>,
@@ -109,7 +115,14 @@ impl Finding {
     }
 
     fn new(kind: FindingType, text: String) -> Self {
-        Self { kind, keys: vec![text.clone()], text, hints: Vec::new(), corrections: Vec::new() }
+        Self {
+            kind,
+            keys: vec![text.clone()],
+            text,
+            hints: Vec::new(),
+            corrections: Vec::new(),
+            repeats_row: false,
+        }
     }
 
     /// Adds advice. The advice to use `--unsafe` is added when a mistake is refused.
@@ -168,6 +181,7 @@ impl Finding {
 
 /// Returns the lines for findings of one kind: the first findings, the number of the others, and each of their hints once.
 pub fn messages(findings: &[Finding]) -> Vec<Message> {
+    let findings = fold(findings);
     let (printed, others) = findings.split_at(findings.len().min(PRINTED_MAX));
     let mut messages: Vec<Message> =
         printed.iter().map(|finding| finding.level().message(&finding.text)).collect();
@@ -187,9 +201,54 @@ pub fn messages(findings: &[Finding]) -> Vec<Message> {
     messages
 }
 
+/// Merges many findings that differ only in the name of the object that they begin with.
+fn fold(findings: &[Finding]) -> Vec<Finding> {
+    let mut by_statement: BTreeMap<_, Vec<(usize, &str)>> = BTreeMap::new();
+    for (index, finding) in findings.iter().enumerate() {
+        let text = ["afterwards, ", "topic ", "group "]
+            .iter()
+            .fold(&*finding.text, |text, word| text.trim_start_matches(word));
+        let (object, statement) = text.split_once(' ').unwrap_or(("", text));
+        let opening = &finding.text[..finding.text.len() - text.len()];
+        let key = (opening, statement, finding.kind.name(), &finding.hints);
+        by_statement.entry(key).or_default().push((index, object.trim_end_matches(':')));
+    }
+
+    let mut kept = BTreeMap::new();
+    for equal in by_statement.values() {
+        let listed = if equal.len() < FOLDED_MIN { &equal[..] } else { &equal[..1] };
+        for &(index, _) in listed {
+            let mut finding = findings[index].clone();
+            if listed.len() < equal.len() {
+                let others = first_few(equal[1..].iter().map(|(_, object)| object), FOLDED_MIN - 1);
+                finding.text += &format!("; the same for {others}");
+            }
+            kept.insert(index, finding);
+        }
+    }
+    kept.into_values().collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn equal_findings_about_many_objects_share_a_line() {
+        let lines = |count: usize| {
+            let mut findings = Vec::from_iter(
+                (0..count).map(|number| Finding::note(format!("topic t{number}: is compacted"))),
+            );
+            findings.push(Finding::note("t9: is empty"));
+            Vec::from_iter(messages(&findings).iter().map(ToString::to_string))
+        };
+
+        assert_eq!(
+            lines(6),
+            ["note: topic t0: is compacted; the same for t1, t2, t3 and 2 more", "note: t9: is empty"]
+        );
+        assert_eq!(lines(3).len(), 4);
+    }
 
     #[test]
     fn findings_beyond_the_limit_are_counted_and_share_their_hint() {

@@ -82,7 +82,7 @@ impl OfflineCheck {
 }
 
 /// Returns the topic config for a typo, or for a broker's name such as `log.retention.ms` or `retention.hours`.
-fn meant_topic_key(key: &str) -> Option<&'static str> {
+pub fn meant_topic_key(key: &str) -> Option<&'static str> {
     let is_synonym = |synonym: &&str| *synonym == key || synonym.strip_prefix("log.") == Some(key);
     let meant =
         TOPIC_KEYS.iter().find(|known| is_typo_of(key, known.name) || known.synonyms.iter().any(is_synonym));

@@ -8,11 +8,13 @@ use kr_kafka::acl::resembles_user_type;
 use kr_text::count::counted;
 use kr_text::shell::option;
 
+use super::row::{ACL, ReviewRow, Sign, Subject};
 use super::state::AccessState;
 use super::verdict::{Review, Risk, Step};
 use crate::acl::access::{ANY_HOST, verdict};
 use crate::acl::name;
 use crate::finding::{Correction, Finding, Loss, Mistake};
+use crate::target::Target;
 
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 
@@ -33,7 +35,8 @@ pub fn add(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> Step 
 
     access.acls.iter_mut().for_each(|known| known.extend(acls.iter().cloned()));
     let only_allows = acls.iter().all(|acl| acl.permission == Permission::Allow);
-    step("add", Operation::ACL_ADD, if only_allows { Risk::Routine } else { Risk::Careful }, acls)
+    let risk = if only_allows { Risk::Routine } else { Risk::Careful };
+    Step { rows: rows(Sign::Create, acls), ..step("add", Operation::ACL_ADD, risk, acls) }
 }
 
 pub fn remove(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> Step {
@@ -53,15 +56,24 @@ pub fn remove(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> St
         |resource| format!("{resource} keeps no ACL: {}everyone gets full access", condition(access));
     review.report(without_acls(acls, access).iter().map(last_acl).map(opens_access));
 
-    Step { effects: lost_access(acls, access), ..step("remove", Operation::ACL_REMOVE, Risk::Lossy, acls) }
+    Step {
+        rows: rows(Sign::Delete, acls),
+        effects: lost_access(acls, access),
+        ..step("remove", Operation::ACL_REMOVE, Risk::Lossy, acls)
+    }
 }
 
 fn step(verb: &str, operation: Operation, risk: Risk, acls: &[Acl]) -> Step {
     Step {
-        rows: acls.iter().map(|acl| format!("{verb}: {acl}")).collect(),
         targets: acls.iter().map(name).collect(),
         ..Step::new(format!("{verb} {}", counted(acls.len(), "ACL")), operation, risk)
     }
+}
+
+fn rows(sign: Sign, acls: &[Acl]) -> Vec<ReviewRow> {
+    let row =
+        |acl: &Acl| ReviewRow::new(sign, Subject::new(ACL, acl), "").with_target(Target::Acl(acl.clone()));
+    acls.iter().map(row).collect()
 }
 
 fn condition(access: &AccessState) -> String {

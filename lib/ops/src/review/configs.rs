@@ -9,11 +9,13 @@ use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
 
 use super::limits::Effect;
+use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use super::{elections, judge, limits, predict, topics};
 use crate::config::key_change::{KeyChange, TargetName};
 use crate::finding::{Finding, Loss};
+use crate::target::Target;
 use crate::topic::measure::all_partitions;
 
 /// Describes the config changes, applies them to the predicted state, and adds their findings to the review.
@@ -36,14 +38,14 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
     targets.dedup();
     let subject = match targets.as_slice() {
         [one] => one.clone(),
-        many => counted(many.len(), "resource"),
+        many => counted(many.len(), common_noun(changes.iter().map(|change| &change.target))),
     };
     Step {
         action: format!("change {} of {subject}", counted(changes.len(), "config")),
         operations: Vec::from_iter(operations),
         risk: Risk::Careful,
-        rows: changes.iter().map(|change| row(change, name)).collect(),
-        effects: changes.iter().filter_map(|change| side_effect(change, name, state)).collect(),
+        rows: changes.iter().map(|change| row(change, state)).collect(),
+        effects: Vec::new(),
         targets,
         partitions: 0,
     }
@@ -176,7 +178,7 @@ impl ConfigEffect<'_> {
         let Self { config, effect, targets } = self;
         let subject = match targets.as_slice() {
             [one] => one.to_string(),
-            many => counted(many.len(), "resource"),
+            many => counted(many.len(), common_noun(many.iter().copied())),
         };
         let mut text = format!("{config} of {subject}: {}", effect.text);
         if *config == "retention.ms"
@@ -206,19 +208,30 @@ fn count_expiring_records(targets: &[&ConfigTarget], state: &State) -> Option<i6
     targets.iter().map(count).sum()
 }
 
-fn row(change: &KeyChange, name: TargetName) -> String {
-    format!("{}: {}: {} -> {}", name(&change.target), change.key, change.shown_before(), change.shown_after())
+/// Returns the noun of the targets if they are of one kind.
+fn common_noun<'a>(targets: impl Iterator<Item = &'a ConfigTarget>) -> &'static str {
+    let nouns: BTreeSet<&str> = targets.map(|target| Subject::from(target).noun).collect();
+    match Vec::from_iter(nouns)[..] {
+        [noun] => noun,
+        _ => "resource",
+    }
 }
 
-fn side_effect(change: &KeyChange, name: TargetName, state: &State) -> Option<String> {
-    let subject = format!("{} of {}", change.key, name(&change.target));
+fn row(change: &KeyChange, state: &State) -> ReviewRow {
+    let mut detail = format!("{} {} -> {}", change.key, change.shown_before(), change.shown_after());
+    detail.extend(side_effect(change, state).map(|effect| format!(" ({effect})")));
+    ReviewRow::new(Sign::Change, Subject::from(&change.target), detail)
+        .with_target(Target::Configs(change.target.clone()))
+}
+
+fn side_effect(change: &KeyChange, state: &State) -> Option<String> {
     if change.reloads_file() {
-        return Some(format!("{subject}: the broker loads the file again"));
+        return Some("the broker loads the file again".to_owned());
     }
 
     let topic = state.facts.topic_configs.get(&change.target.resource().1)?;
     let policy = limits::missing_policy(&change.key, topic)?;
-    Some(format!("{subject} has no effect unless cleanup.policy includes {policy}"))
+    Some(format!("has no effect unless cleanup.policy includes {policy}"))
 }
 
 fn operation(target: &ConfigTarget) -> Operation {

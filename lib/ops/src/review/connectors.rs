@@ -5,6 +5,7 @@ use kr_connect::{Difference, TargetState};
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 
+use super::row::{ReviewRow, Sign, Subject};
 use super::verdict::{Review, Risk, Step};
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 use crate::finding::{Finding, Loss};
@@ -105,7 +106,8 @@ fn add_effects(name: &str, action: &ConnectorAction, step: &mut Step) {
             for Difference { key, before, after } in current.config.differences(config) {
                 let [before, after] =
                     [before, after].map(|value| value.unwrap_or_else(|| "(not set)".to_owned()));
-                step.rows.push(format!("{name}: {key}: {before} -> {after}"));
+                let detail = format!("{key} {before} -> {after}");
+                step.rows.push(ReviewRow::new(Sign::Change, Subject::new("connector", name), detail));
             }
             "its tasks restart with the new config".to_owned()
         }

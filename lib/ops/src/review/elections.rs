@@ -9,6 +9,7 @@ use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
 use super::predict::{self, Placement};
+use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use crate::finding::{Finding, Loss, Mistake};
@@ -54,7 +55,8 @@ pub fn elect(
         predict::update(&mut state.facts, name, |placement, _| {
             let before = show(placement);
             placement.elect(election);
-            step.rows.push(format!("{name}: leader {before} -> {}", show(placement)));
+            let detail = format!("leader {before} -> {}", show(placement));
+            step.rows.push(ReviewRow::new(Sign::Change, Subject::new("partition", name), detail));
         });
         step.targets.push(name.topic.to_string());
     }

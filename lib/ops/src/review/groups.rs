@@ -8,13 +8,12 @@ use kr_health::describe_unread;
 use kr_text::count::counted;
 use kr_text::local_time::show_time;
 
+use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use crate::change::{DeletedGroup, GroupOffsets, OffsetEdit, RemovedMember};
 use crate::finding::{Finding, Loss};
-
-/// Maximum number of partitions listed in the question.
-const EFFECTS_MAX: usize = 40;
+use crate::target::Target;
 
 /// Describes the offsets that are committed or deleted, with the number of records that the groups skip or read again.
 pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step {
@@ -30,12 +29,6 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
     let has_deletions = edits.iter().any(|(_, edit)| edit.after.is_none());
     let state = |group: &GroupOffsets| Some(format!("group {} is {}", group.group, group.state.as_ref()?));
     let mut effects: Vec<String> = groups.iter().filter_map(state).collect();
-    let mut rows: Vec<String> =
-        edits.iter().take(EFFECTS_MAX).map(|(group, edit)| effect(group, edit)).collect();
-    if edits.len() > EFFECTS_MAX {
-        let more = counted(edits.len() - EFFECTS_MAX, "more partition");
-        rows.push(format!("and {more}; the table of --dry-run lists all"));
-    }
 
     review.report(groups.iter().filter_map(redelivery));
     effects.extend(groups.iter().filter_map(effect_on_share_group));
@@ -70,7 +63,7 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
             .filter_map(|(operation, is_needed)| is_needed.then_some(operation))
             .collect(),
         risk: Risk::Lossy,
-        rows,
+        rows: edits.iter().map(|(group, edit)| offset_row(group, edit)).collect(),
         effects,
         targets: groups.iter().map(|group| group.group.clone()).collect(),
         partitions: edits.iter().map(|(_, edit)| &edit.partition).collect::<BTreeSet<_>>().len(),
@@ -124,14 +117,20 @@ pub fn name_groups(groups: &[GroupOffsets]) -> String {
     }
 }
 
-fn effect(group: &str, edit: &OffsetEdit) -> String {
-    let show = |offset: Option<i64>| offset.map_or_else(|| "nothing".to_owned(), |offset| offset.to_string());
-    let mut parts = vec![format!(
-        "{group} {}: {} -> {}",
-        edit.partition,
-        show(edit.before.as_ref().map(|it| it.offset.0)),
-        show(edit.after.as_ref().map(|it| it.offset.0))
-    )];
+fn offset_row(group: &str, edit: &OffsetEdit) -> ReviewRow {
+    let before = edit.before.as_ref().map(|committed| committed.offset);
+    let after = edit.after.as_ref().map(|committed| committed.offset);
+    let (sign, values) = match (before, after) {
+        (Some(before), Some(after)) if before == after && !edit.redelivers => {
+            (Sign::Keep, format!("stays at {before}"))
+        }
+        (Some(before), Some(after)) => (Sign::Change, format!("{before} -> {after}")),
+        (None, Some(after)) => (Sign::Create, format!("none -> {after}")),
+        (Some(before), None) => (Sign::Delete, format!("{before} -> none")),
+        (None, None) => (Sign::Delete, "none".to_owned()),
+    };
+
+    let mut parts = vec![values];
     match edit.skipped {
         0 => {}
         ..0 => parts.push(format!("reads {} again", counted(edit.skipped.saturating_neg(), "record"))),
@@ -139,18 +138,20 @@ fn effect(group: &str, edit: &OffsetEdit) -> String {
     }
     parts.extend(edit.record_ms.map(|ms| format!("continues at {}", show_time(ms))));
     parts.extend(edit.out_of_range.map(|asked| format!("{asked} is out of range")));
-    parts.join(", ")
+
+    let subject = Subject::new("offset", format!("{group} {}", edit.partition));
+    ReviewRow::new(sign, subject, parts.join(", "))
+        .with_target(Target::Offset(group.to_owned(), edit.partition.clone()))
 }
 
 pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review) -> Step {
     let hidden = "offsets in topics that this user may not describe are deleted too, and cannot be restored";
     review.report(state.hides_offsets.then(|| Finding::consequence(Loss::Undo, hidden)));
-    let effect = |DeletedGroup { group, group_type, state, offsets }: &DeletedGroup| {
-        format!(
-            "{group}: {} group, {state}, offsets in {}",
-            group_type.name(),
-            counted(offsets.len(), "partition")
-        )
+    let row = |DeletedGroup { group, group_type, state, offsets }: &DeletedGroup| {
+        let detail =
+            format!("{}, {state}, offsets in {}", group_type.name(), counted(offsets.len(), "partition"));
+        ReviewRow::new(Sign::Delete, Subject::new("group", group), detail)
+            .with_target(Target::Group(group.clone()))
     };
 
     let mut effects = Vec::new();
@@ -162,7 +163,7 @@ pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review
         effects.push("the deletion of a share group cannot be undone".to_owned());
     }
     Step {
-        rows: groups.iter().map(effect).collect(),
+        rows: groups.iter().map(row).collect(),
         effects,
         targets: groups.iter().map(|group| group.group.clone()).collect(),
         ..Step::new(
@@ -177,13 +178,16 @@ pub(super) fn remove_members(group: &str, members: &[RemovedMember], remaining: 
     if members.is_empty() {
         return Step::default();
     }
-    let effect = |RemovedMember { name, client, partitions }: &RemovedMember| match client {
-        Some((id, host)) => format!("{name}: {id} at {host}, {}", counted(*partitions, "partition")),
-        None => format!("{name}: not in the group"),
+    let row = |RemovedMember { name, client, partitions }: &RemovedMember| {
+        let detail = match client {
+            Some((id, host)) => format!("{id} at {host}, {}", counted(*partitions, "partition")),
+            None => "not in the group".to_owned(),
+        };
+        ReviewRow::new(Sign::Delete, Subject::new("member", name), detail)
     };
     let action = format!("remove {} of group \"{group}\"", counted(members.len(), "member"));
     Step {
-        rows: members.iter().map(effect).collect(),
+        rows: members.iter().map(row).collect(),
         effects: vec![format!("the {remaining} others rebalance; removed members that still run join again")],
         targets: vec![group.to_owned()],
         ..Step::new(action, Operation::GROUP_MEMBER_REMOVE, Risk::Lossy)

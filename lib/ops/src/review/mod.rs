@@ -27,6 +27,7 @@ mod nodes;
 mod predict;
 pub mod read;
 mod resend;
+pub mod row;
 mod schemas;
 pub mod shown;
 pub mod state;
@@ -42,6 +43,7 @@ use kr_client::safety::Operation;
 
 pub use self::access::check_password;
 use self::state::{OldTopics, State};
+pub(crate) use self::topics::describe_new_topic;
 pub use self::users::mistaken_entity;
 use self::verdict::Step;
 pub use self::verdict::{Review, Risk, override_hint};
@@ -110,10 +112,10 @@ fn review(before: &State, intent: &Intent) -> Review {
         let step = step(change, &mut state, &mut review);
         if step.is_empty() {
             // An undo repeats its requests even if a broker already shows the old values.
-            review.add(Step { operations: step.operations, ..Step::default() });
+            review.add(index, Step { operations: step.operations, ..Step::default() });
             continue;
         }
-        actions.push(review.add(step));
+        actions.push(review.add(index, step));
         judge.check_step(&state, &mut review);
         access::check(before, &state, intent, index, &mut review);
     }
@@ -124,7 +126,11 @@ fn review(before: &State, intent: &Intent) -> Review {
         disk_space::check(&intent.changes, disks, &mut review);
     }
 
-    review.action = intent.action.clone().unwrap_or_else(|| actions.join(", "));
+    review.action = match &intent.action {
+        Some(action) => action.clone(),
+        None if intent.source == Source::Computed => row::action(&review.rows),
+        None => actions.join(", "),
+    };
     if let Some(targets) = &intent.targets {
         review.targets.clone_from(targets);
     }

@@ -8,11 +8,12 @@ use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
 use kr_text::count::counted;
 use kr_text::duration::show_seconds;
-use kr_text::list::{comma_separated, first_few};
+use kr_text::list::{comma_separated, first_few, first_few_with};
 use kr_text::shell::operand;
 use kr_text::size::human_bytes;
 use kr_wire::ids::NodeId;
 
+use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use super::{elections, judge, predict};
@@ -23,12 +24,16 @@ use crate::reassign::cost::CostSummary;
 use crate::reassign::earlier_runs::has_same_brokers;
 use crate::reassign::plan::{CORDON_HINT, Move, cost_of_copies};
 use crate::reassign::requested::directories;
+use crate::target::Target;
 
 /// Size of a partition that a new replica copies with one request (`replica.fetch.max.bytes`).
 const ONE_FETCH_BYTES: u64 = 1 << 20;
 
-/// Maximum number of partitions that the review of a reassignment names.
-const PARTITIONS_NAMED: usize = 10;
+/// Maximum number of log directories that the review of a reassignment names.
+const DIRECTORIES_NAMED: usize = 10;
+
+/// Maximum number of partitions that the row of a topic names.
+const PARTITIONS_NAMED: usize = 3;
 
 /// Describes a reassignment, adds its findings to the review, and starts its moves in the predicted state.
 pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> Step {
@@ -63,6 +68,7 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
     let risk =
         if moves.iter().any(|change| loses_copies(change, state)) { Risk::Lossy } else { Risk::Careful };
     let mut step = Step {
+        rows: rows(moves, state),
         effects: effects(wanted, state),
         targets: moves.iter().map(|change| change.partition.to_string()).collect(),
         partitions: moves.len(),
@@ -74,7 +80,7 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
     let places: BTreeSet<String> =
         directories(&wanted.requested).map(|(broker, path)| format!("{path} of broker {broker}")).collect();
     if !places.is_empty() {
-        let places = first_few(&places, PARTITIONS_NAMED);
+        let places = first_few(&places, DIRECTORIES_NAMED);
         step.effects.push(format!("puts replicas into {places}; an undo does not restore log directories"));
         step.operations.push(Operation::LOGDIR_MOVE);
     }
@@ -285,11 +291,41 @@ fn loses_copies(change: &Move, state: &State) -> bool {
         .any(|node| change.to.len() == 1 || predict::is_live(&state.facts, node) || is_in_sync(node))
 }
 
+/// Returns a row for each topic with moves.
+fn rows(moves: &[Move], state: &State) -> Vec<ReviewRow> {
+    let mut by_topic: BTreeMap<&str, Vec<&Move>> = BTreeMap::new();
+    for one in moves {
+        by_topic.entry(&one.partition.topic).or_default().push(one);
+    }
+
+    let row = |(topic, moves): (&str, Vec<&Move>)| {
+        let partitions = predict::topic(&state.facts, topic).map_or(0, |topic| topic.partitions.len());
+        let row = ReviewRow::new(Sign::Change, Subject::topic(topic), describe_moves(&moves, partitions));
+        moves.iter().map(|one| Target::Partition(one.partition.clone())).fold(row, ReviewRow::with_target)
+    };
+    by_topic.into_iter().map(row).collect()
+}
+
+/// Describes the moves in a topic with this number of partitions: as its new replication factor, or else one by one.
+fn describe_moves(moves: &[&Move], partitions: usize) -> String {
+    let sizes: BTreeSet<(usize, usize)> = moves.iter().map(|one| (one.from.len(), one.to.len())).collect();
+    if let [(before, after)] = Vec::from_iter(sizes)[..]
+        && before != after
+        && moves.len() >= partitions
+    {
+        return format!("replication factor {before} -> {after}");
+    }
+
+    let describe = |Move { partition, from, to, .. }: &&Move| {
+        format!("partition {} from {} to {}", partition.partition, comma_separated(from), comma_separated(to))
+    };
+    format!("moves {}", first_few_with(moves.iter().map(describe), PARTITIONS_NAMED, "; "))
+}
+
 /// Describes the cost of the moves, their changes to replicas and preferred leaders, and the throttle.
 fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec<String> {
     let costs = remaining_cost(moves, state);
-    let partitions = first_few(moves.iter().map(|change| &change.partition), PARTITIONS_NAMED);
-    let mut effects = vec![format!("reassigns {partitions}"), costs.line()];
+    let mut effects = vec![costs.line()];
     effects.extend(costs.lines());
 
     let removed: Vec<NodeId> = moves.iter().flat_map(Move::removing).collect();
@@ -306,8 +342,6 @@ fn effects(ReplicaMoves { moves, how, .. }: &ReplicaMoves, state: &State) -> Vec
         .filter(|(topic, at)| state.facts.replication(topic, at).is_under_replicated());
     for (what, partitions) in [
         ("different preferred leader for", count(|change| change.from.first() != change.to.first())),
-        ("more replicas for", count(|change| change.to.len() > change.from.len())),
-        ("fewer replicas for", count(|change| change.to.len() < change.from.len())),
         ("under-replicated now in these topics:", under_replicated.count()),
     ] {
         if partitions > 0 {
@@ -362,11 +396,12 @@ pub fn cancel(
         under_way.iter().filter(|(name, moving)| moving.origin().len() > 1 && !origins.contains_key(name));
     review.report(unknown_order("the cancellation", unordered.count()));
 
-    let effect = |(name, moving): (&TopicPartition, &Reassignment)| {
-        format!("{name}: drops {}", comma_separated(&moving.adding))
+    let row = |(name, moving): (&TopicPartition, &Reassignment)| {
+        let detail = format!("drops its new replicas on {}", comma_separated(&moving.adding));
+        ReviewRow::new(Sign::Change, Subject::new("partition", name), detail)
     };
     Step {
-        rows: under_way.iter().map(effect).collect(),
+        rows: under_way.iter().map(row).collect(),
         targets: under_way.keys().map(ToString::to_string).collect(),
         partitions: under_way.len(),
         ..Step::new(
@@ -412,10 +447,12 @@ fn extra_replicas(
 }
 
 pub fn between_directories(moves: &[DirectoryMove]) -> Step {
-    let effect =
-        |one: &DirectoryMove| format!("{}: from {}, {} to copy", one.name, one.from, human_bytes(one.bytes));
+    let row = |one: &DirectoryMove| {
+        let detail = format!("from {}, {} to copy", one.from, human_bytes(one.bytes));
+        ReviewRow::new(Sign::Change, Subject::new("replica", &one.name), detail)
+    };
     Step {
-        rows: moves.iter().map(effect).collect(),
+        rows: moves.iter().map(row).collect(),
         targets: moves.iter().map(|change| change.name.clone()).collect(),
         partitions: moves.len(),
         ..Step::new(

@@ -12,6 +12,7 @@ use kr_wire::ids::{DirectoryId, NodeId};
 
 use super::features::enables_eligible_leaders;
 use super::predict;
+use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use crate::change::FeatureLevel;
@@ -25,10 +26,11 @@ pub fn set_features(
     state: &State,
     review: &mut Review,
 ) -> Step {
-    let effect = |FeatureLevel { name, before, after }: &FeatureLevel| {
-        format!("{name}: {} -> {}", format_level(name, *before), format_level(name, *after))
+    let row = |FeatureLevel { name, before, after }: &FeatureLevel| {
+        let detail = format!("{} -> {}", format_level(name, *before), format_level(name, *after));
+        ReviewRow::new(Sign::Change, Subject::new("feature", name), detail)
     };
-    let rows = levels.iter().map(effect).collect();
+    let rows = levels.iter().map(row).collect();
 
     let mut effects = Vec::new();
     // An upgrade is irreversible if the downgrade between the same levels would lose metadata.

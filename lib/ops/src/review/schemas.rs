@@ -4,6 +4,7 @@ use kr_client::safety::Operation;
 use kr_text::count::counted;
 use kr_text::list::comma_separated;
 
+use super::row::{ReviewRow, Sign, Subject};
 use super::verdict::{Risk, Step};
 use crate::change::CompatibilityLevel;
 use crate::schema_deletion::DeletedSchemas;
@@ -39,12 +40,12 @@ pub fn delete(deleted: &[DeletedSchemas]) -> Step {
 
 pub fn set_compatibility(levels: &[CompatibilityLevel]) -> Step {
     let changing = || levels.iter().filter(|level| level.before != level.after);
-    let effect = |CompatibilityLevel { target, before, after, .. }: &CompatibilityLevel| {
+    let row = |CompatibilityLevel { target, before, after, .. }: &CompatibilityLevel| {
         let [from, to] = [before, after].map(|level| level.as_deref().unwrap_or("the default"));
-        format!("{target}: {from} -> {to}")
+        ReviewRow::new(Sign::Change, Subject::new("compatibility level", target), format!("{from} -> {to}"))
     };
     Step {
-        rows: changing().map(effect).collect(),
+        rows: changing().map(row).collect(),
         targets: changing().map(|level| level.target.clone()).collect(),
         ..Step::new("change a compatibility level".to_owned(), Operation::SCHEMA_COMPATIBILITY, Risk::Careful)
     }

@@ -2,25 +2,29 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{NewTopic, TopicPartition};
+use kr_client::admin::{CreatedTopic, NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
 use kr_kafka::topic_name::system_owner;
 use kr_maps::CollectMap;
 use kr_text::count::counted;
+use kr_text::list::first_few;
 
+use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use super::{limits, predict};
 use crate::change::{PartitionIncrease, Trim};
 use crate::finding::{Finding, Loss};
+use crate::manifest::config_value::show_value;
+use crate::target::Target;
 use crate::topic::internal::application_of;
 use crate::topic::readers::Reader;
 use crate::topic::usage::{RECENTLY, TopicUsage};
 
-const KEYS_MOVE: &str = "existing keys may move to other partitions: their new records are no longer in order \
-        with the old ones";
+/// Maximum number of topics that a finding names.
+const TOPICS_NAMED: usize = 3;
 
 const COORDINATORS_MOVE: &str = "the topic is internal: after a restart, brokers look for committed offsets and \
         transactions in the wrong partitions";
@@ -28,33 +32,18 @@ const COORDINATORS_MOVE: &str = "the topic is internal: after a restart, brokers
 pub fn create(topics: &[NewTopic], state: &mut State, review: &mut Review) -> Step {
     review.report(topics.iter().filter_map(unwritable));
     topics.iter().for_each(|topic| predict::create_topic(&mut state.facts, topic, &state.defaults));
-    let effect = |topic: &NewTopic| {
-        if kr_kafka::topic_name::check(&topic.name).is_err() {
-            return format!("\"{}\" is no legal name, so it is not created", topic.name);
-        }
-
-        let amount = |count: Option<i64>, noun| {
-            count.map_or_else(|| format!("the default number of {noun}s"), |count| counted(count, noun))
-        };
-        let (partitions, replicas) = match topic.assignments.first() {
-            Some(first) => (Some(topic.assignments.len() as i64), Some(first.len() as i64)),
-            None => (topic.partitions.map(i64::from), topic.replication_factor.map(i64::from)),
-        };
-        format!(
-            "creates {}: {}, {}",
-            topic.name,
-            amount(partitions, "partition"),
-            amount(replicas, "replica")
+    review.new_topics.extend(topics.iter().map(|topic| (topic.name.clone(), topic.clone())));
+    let row = |topic: &NewTopic| {
+        ReviewRow::new(
+            Sign::Create,
+            Subject::topic(&topic.name),
+            describe_new_topic(topic, &CreatedTopic::default()),
         )
-    };
-    let configs = |topic: &NewTopic| {
-        let pairs: Vec<String> = topic.configs.iter().map(|(key, value)| format!("{key}={value}")).collect();
-        (!pairs.is_empty()).then(|| format!("{} gets {}", topic.name, pairs.join(", ")))
+        .with_target(Target::Topic(topic.name.clone()))
     };
 
     Step {
-        rows: topics.iter().map(effect).collect(),
-        effects: topics.iter().filter_map(configs).collect(),
+        rows: topics.iter().map(row).collect(),
         targets: topics.iter().map(|topic| topic.name.clone()).collect(),
         ..Step::new(
             format!("create {}", counted(topics.len(), "topic")),
@@ -62,6 +51,26 @@ pub fn create(topics: &[NewTopic], state: &mut State, review: &mut Review) -> St
             Risk::Routine,
         )
     }
+}
+
+/// Describes the partitions, replicas and configs of a new topic. `created` has the defaults that the cluster has reported.
+pub(crate) fn describe_new_topic(topic: &NewTopic, created: &CreatedTopic) -> String {
+    if kr_kafka::topic_name::check(&topic.name).is_err() {
+        return "not created, because the name is illegal".to_owned();
+    }
+
+    let assigned = topic.assignments.first();
+    let partitions = topic.partitions.or(created.partitions).map(i64::from);
+    let partitions = assigned.map(|_| topic.assignments.len() as i64).or(partitions);
+    let replicas = topic.replication_factor.or(created.replication_factor).map(i64::from);
+    let replicas = assigned.map(|brokers| brokers.len() as i64).or(replicas);
+
+    let amount = |count: Option<i64>, noun| {
+        count.map_or_else(|| format!("default {noun}s"), |count| counted(count, noun))
+    };
+    let mut parts = vec![amount(partitions, "partition"), amount(replicas, "replica")];
+    parts.extend(topic.configs.iter().map(|(key, value)| format!("{key} {}", show_value(key, value))));
+    parts.join(", ")
 }
 
 /// Returns a consequence if a config of a new topic rejects ordinary records.
@@ -86,7 +95,9 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
     for PartitionIncrease { topic: name, before, after, assignments, .. } in increases {
         predict::add_partitions(&mut state.facts, name, assignments);
         step.targets.push(name.clone());
-        step.rows.push(format!("{name}: from {before} to {}", counted(*after, "partition")));
+        let row =
+            ReviewRow::new(Sign::Change, Subject::topic(name), format!("partitions {before} -> {after}"));
+        step.rows.push(row.with_target(Target::Topic(name.clone())));
 
         let is_internal = predict::topic(&state.facts, name).is_some_and(|topic| topic.is_internal);
         if is_internal {
@@ -99,10 +110,14 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
     }
 
     if !increases.is_empty() {
-        step.effects.push("this cannot be undone".to_owned());
+        step.effects.push("new partitions cannot be removed again".to_owned());
     }
-    if increases.iter().any(|increase| !state.empty_topics.contains(&increase.topic)) {
-        review.report([Finding::note(KEYS_MOVE)]);
+    let with_records = Vec::from_iter(step.targets.iter().filter(|name| !state.empty_topics.contains(*name)));
+    if !with_records.is_empty() {
+        review.report([Finding::note(format!(
+            "existing keys of {} may move to other partitions: their new records are no longer in order with the old ones",
+            first_few(with_records, TOPICS_NAMED)
+        ))]);
     }
     review.report(consequences);
     review.report(state.readers.iter().map(|reader| {
@@ -159,19 +174,21 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
     review.report(topics.into_iter().filter_map(lost_state));
 
-    let effect = |Trim { partition, start, end, new_start, .. }: &Trim| {
-        format!(
-            "{partition}: deletes {} of {} records, from {start} to {new_start}",
+    let row = |Trim { partition, start, end, new_start, .. }: &Trim| {
+        let detail = format!(
+            "log start {start} -> {new_start}, deletes {} of {} records",
             new_start - start,
             end - start
-        )
+        );
+        ReviewRow::new(Sign::Change, Subject::new("partition", partition), detail)
+            .with_target(Target::Partition(partition.clone()))
     };
     let records: i64 = trims.iter().map(|trim| trim.new_start - trim.start).sum();
     review.deletes_records |= records > 0;
     let action =
         format!("delete up to {} of {}", counted(records, "record"), counted(trims.len(), "partition"));
     Step {
-        rows: trims.iter().map(effect).collect(),
+        rows: trims.iter().map(row).collect(),
         targets: trims.iter().map(|trim| trim.partition.topic.to_string()).collect(),
         partitions: trims.len(),
         ..Step::new(action, Operation::TOPIC_TRIM, Risk::Lossy)
@@ -183,16 +200,25 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
     let mut step = Step::new(action, Operation::TOPIC_DELETE, Risk::Lossy);
     let deleted: BTreeSet<&String> = topics.iter().map(|(topic, _)| &topic.name).collect();
     state.facts.topics.retain(|topic| !deleted.contains(&topic.name));
+
+    // The warning of a single loss has its records and clients. Several losses get a total, and these facts in their rows.
+    let mut losses: Vec<Finding> = topics.iter().filter_map(|(topic, usage)| loss(topic, usage)).collect();
     for (topic, usage) in topics {
         review.deletes_records |= usage.records != Some(0);
         step.targets.push(topic.name.clone());
-        step.rows.push(format!("deletes {}", usage.line(topic, state.now)));
+
+        let mut detail = usage.describe_storage(topic, state.now);
+        if losses.len() != 1 || loss(topic, usage).is_none() {
+            detail.extend([", ", &usage.describe_use()]);
+        }
+        let row = ReviewRow::new(Sign::Delete, Subject::topic(&topic.name), detail);
+        step.rows.push(row.with_target(Target::Topic(topic.name.clone())));
     }
-    let losses: Vec<Finding> = topics.iter().filter_map(|(topic, usage)| loss(topic, usage)).collect();
     if losses.len() > 1 {
         let records = lost_records(topics.iter().map(|(_, usage)| usage.records).sum());
         let text = format!("deletes {} with {records}", counted(topics.len(), "topic"));
         review.report([Finding::consequence(Loss::Records, text).unsaved()]);
+        losses.iter_mut().for_each(|loss| loss.repeats_row = true);
     }
     review.report(losses);
     review.report(topics.iter().flat_map(|(topic, usage)| other_users(topic, usage)));

@@ -9,11 +9,13 @@ use kr_kafka::scram::ScramMechanism;
 use kr_text::count::counted;
 
 use super::limits;
+use super::row::{ReviewRow, Sign, Subject, describe_value};
 use super::state::AccessState;
 use super::verdict::{Review, Risk, Step};
 use crate::change::{NewCredential, Password, Token};
 use crate::finding::{Correction, Finding, Loss, Mistake};
 use crate::passwords::PasswordSource;
+use crate::target::Target;
 
 /// Returns the name if there is one, and otherwise their number.
 fn one_or_many(names: &[String], noun: &str, describe: fn(&str) -> String) -> String {
@@ -53,7 +55,7 @@ pub fn mistaken_entity(entity: &QuotaEntity) -> Option<Finding> {
     })
 }
 
-fn describe_credential(credential: &NewCredential) -> String {
+fn credential_row(credential: &NewCredential) -> ReviewRow {
     let change = if credential.may_be_unchanged {
         "the password is set again"
     } else if credential.replaces {
@@ -67,7 +69,11 @@ fn describe_credential(credential: &NewCredential) -> String {
         }
         _ => String::new(),
     };
-    format!("{}: {}: {change}{source}", credential.user, credential.mechanism.name())
+
+    let sign = if credential.replaces { Sign::Change } else { Sign::Create };
+    let detail = format!("{}: {change}{source}", credential.mechanism.name());
+    ReviewRow::new(sign, Subject::new("user", &credential.user), detail)
+        .with_target(Target::User(credential.user.clone()))
 }
 
 /// Describes new passwords. One that may be unchanged needs no `--yes`, so that a script can repeat its command.
@@ -94,7 +100,7 @@ pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> St
     let action =
         format!("set the password of {}", one_or_many(&targets, "user", |name| format!("user \"{name}\"")));
     Step {
-        effects: credentials.iter().map(describe_credential).collect(),
+        rows: credentials.iter().map(credential_row).collect(),
         targets,
         ..Step::new(action, Operation::USER_SET, risk)
     }
@@ -109,17 +115,19 @@ pub fn delete_credentials(
     for acl in access.acls.iter().flatten() {
         *counts.entry(&acl.principal).or_default() += 1;
     }
-    let effect = |(user, mechanism): &(String, ScramMechanism)| {
+    let row = |(user, mechanism): &(String, ScramMechanism)| {
         let acls = match counts.get(format!("User:{user}").as_str()) {
             Some(count) => format!("; {count} ACLs for this user remain"),
             None if access.acls.is_some() => String::new(),
             None => "; its ACLs are unknown".to_owned(),
         };
-        format!("{user}: clients with its {} password will be rejected{acls}", mechanism.name())
+        let detail = format!("clients with its {} password will be rejected{acls}", mechanism.name());
+        ReviewRow::new(Sign::Delete, Subject::new("user", user), detail)
+            .with_target(Target::User(user.clone()))
     };
     review.report(credentials.first().map(|_| Finding::note("deleted credentials cannot be restored")));
     Step {
-        effects: credentials.iter().map(effect).collect(),
+        rows: credentials.iter().map(row).collect(),
         targets: credentials.iter().map(|(user, _)| user.clone()).collect(),
         ..Step::new(
             format!("delete {}", counted(credentials.len(), "credential")),
@@ -132,9 +140,6 @@ pub fn delete_credentials(
 pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
     let entity = |quota: &QuotaBefore| QuotaEntity(quota.entity.clone()).to_string();
     let value = |value: Option<f64>| value.map_or("none".to_owned(), |value| value.to_string());
-    let effect = |quota: &QuotaBefore| {
-        format!("{}: {}: {} -> {}", entity(quota), quota.key, value(quota.before), value(quota.after))
-    };
     review.report(quotas.iter().filter(|quota| limits::stops_clients(quota)).map(|quota| {
         let text = format!(
             "{} of {}: {} per second is so low that clients will time out",
@@ -153,10 +158,18 @@ pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
     targets.dedup();
     let action = format!("change the quotas of {}", one_or_many(&targets, "client", str::to_owned));
     Step {
-        rows: quotas.iter().map(effect).collect(),
+        rows: quotas.iter().map(quota_row).collect(),
         targets,
         ..Step::new(action, Operation::QUOTA_SET, Risk::Careful)
     }
+}
+
+fn quota_row(quota: &QuotaBefore) -> ReviewRow {
+    let [before, after] = [quota.before, quota.after].map(|value| value.map(|value| value.to_string()));
+    let detail = describe_value(&quota.key, before.as_deref(), after.as_deref());
+
+    let entity = QuotaEntity(quota.entity.clone());
+    ReviewRow::new(Sign::Change, Subject::new("quota", &entity), detail).with_target(Target::Quota(entity))
 }
 
 pub fn create_token(owner: Option<&Principal>) -> Step {

@@ -1,8 +1,8 @@
 //! Result of a review, and its parts. Texts are lower-case, without a full stop.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{NewTopic, TopicPartition};
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::safety::Operation;
 use kr_health::Facts;
@@ -10,6 +10,7 @@ use kr_kafka::topic_name;
 use kr_text::count::counted;
 use serde::Serialize;
 
+use super::row::ReviewRow;
 use crate::error::{Kind, OpsError};
 use crate::finding::{Finding, FindingType, KEY_KINDS, Mistake, Overrides};
 use crate::reassign::ids;
@@ -48,10 +49,12 @@ pub struct Review {
     pub risk: Risk,
     /// True if records that exist now may be lost, at once or through a config.
     pub deletes_records: bool,
-    /// Details for the confirmation, one line each: objects, counts, affected clients.
+    /// Changes of single objects.
+    pub rows: Vec<ReviewRow>,
+    /// Further details, one line each: totals, costs, affected clients.
     pub effects: Vec<String>,
-    /// Indexes of the effects on single objects. The dialog of `kr tui` shows the command's table in their place.
-    pub row_effects: BTreeSet<usize>,
+    /// Topics to create, by name.
+    pub(crate) new_topics: BTreeMap<String, NewTopic>,
     /// Findings that do not stop the change, with one list for each kind. They include the overridden mistakes.
     pub findings: Vec<Vec<Finding>>,
     /// Mistakes that stop the change.
@@ -99,8 +102,7 @@ pub(super) struct Step {
     pub action: String,
     pub operations: Vec<Operation>,
     pub risk: Risk,
-    /// Effects on single objects. They come before the other effects.
-    pub rows: Vec<String>,
+    pub rows: Vec<ReviewRow>,
     pub effects: Vec<String>,
     pub targets: Vec<String>,
     pub partitions: usize,
@@ -168,6 +170,11 @@ impl Review {
         keys.cloned().chain(KEY_KINDS.map(str::to_owned)).collect()
     }
 
+    /// Returns true if there is nothing to send.
+    pub fn changes_nothing(&self) -> bool {
+        self.targets.is_empty() && self.rows.is_empty() && self.effects.is_empty()
+    }
+
     /// Returns true if the changes have no findings besides notes.
     pub fn is_harmless(&self) -> bool {
         self.refusals.is_empty() && self.all_findings().all(|finding| finding.kind == FindingType::Note)
@@ -184,8 +191,8 @@ impl Review {
         OpsError::new(Kind::Refused, format!("did not {action}: {reason}"))
     }
 
-    /// Adds a step, and returns its action.
-    pub(super) fn add(&mut self, step: Step) -> String {
+    /// Adds the step with this index, and returns its action.
+    pub(super) fn add(&mut self, index: usize, step: Step) -> String {
         self.raise(step.risk);
         for operation in step.operations {
             if !self.operations.contains(&operation) {
@@ -193,8 +200,7 @@ impl Review {
             }
         }
 
-        self.row_effects.extend(self.effects.len()..self.effects.len() + step.rows.len());
-        self.effects.extend(step.rows);
+        self.rows.extend(step.rows.into_iter().map(|row| ReviewRow { step: index, ..row }));
         self.effects.extend(step.effects);
         self.targets.extend(step.targets);
         self.targets.dedup();

@@ -18,6 +18,7 @@ mod moves;
 mod offsets;
 mod planned_leaders;
 mod requests;
+mod rows;
 mod schemas;
 mod sent;
 mod throttles;

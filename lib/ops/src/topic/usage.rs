@@ -69,20 +69,27 @@ impl TopicUsage {
             .map(|count| format!("{count} of them in tiered storage"))
     }
 
-    /// Describes the usage in one line.
-    pub fn line(&self, topic: &Topic, now: Timestamp) -> String {
-        let unknown = |what: &str| format!("{what} unknown");
-        let records =
-            self.records.map_or_else(|| unknown("records"), |n| format!("at most {}", counted(n, "record")));
-        let bytes = self.bytes.map_or_else(|| unknown("size"), human_bytes);
-        let mut parts = vec![counted(topic.partitions.len(), "partition"), records];
-        parts.extend(self.remote_part());
-        parts.push(bytes);
-        parts.push(match (self.last_write_ms, self.records) {
+    /// Describes the partitions, the size and the last write.
+    pub fn describe_storage(&self, topic: &Topic, now: Timestamp) -> String {
+        let bytes = self.bytes.map_or_else(|| "size unknown".to_owned(), human_bytes);
+        let last_write = match (self.last_write_ms, self.records) {
+            (Some(ms), Some(0)) => format!("empty, last written {}", show_age(ms, now)),
             (Some(ms), _) => format!("last written {}", show_age(ms, now)),
             (None, Some(0)) => "empty".to_owned(),
-            (None, _) => unknown("last write"),
-        });
+            (None, _) => "last write unknown".to_owned(),
+        };
+        format!("{}, {bytes}, {last_write}", counted(topic.partitions.len(), "partition"))
+    }
+
+    /// Describes the records, the groups and the producers.
+    pub fn describe_use(&self) -> String {
+        let unknown = |what: &str| format!("{what} unknown");
+        let mut parts = match self.records {
+            None => vec![unknown("records")],
+            Some(0) => Vec::new(),
+            Some(count) => vec![format!("at most {}", counted(count, "record"))],
+        };
+        parts.extend(self.remote_part());
         parts.push(match self.groups.as_slice() {
             [] if self.knows_all_groups => "no groups".to_owned(),
             [] => unknown("groups"),
@@ -92,12 +99,13 @@ impl TopicUsage {
                 format!("read by {listed}{others}")
             }
         });
-        parts.push(match self.active_producers {
-            None => unknown("producers"),
-            Some(0) => format!("no idempotent producers {RECENTLY}"),
-            Some(count) => format!("{} {RECENTLY}", counted(count, "producer")),
+        // Kafka reports only idempotent producers, so a count of 0 says little.
+        parts.extend(match self.active_producers {
+            None => Some(unknown("producers")),
+            Some(0) => None,
+            Some(count) => Some(format!("{} {RECENTLY}", counted(count, "producer"))),
         });
-        format!("{}: {}", topic.name, parts.join(", "))
+        parts.join(", ")
     }
 }
 
@@ -199,10 +207,9 @@ mod tests {
     fn unknown_data_is_marked() {
         let topic = Topic { name: "t".to_owned(), id: None, is_internal: false, partitions: Vec::new() };
         let now = Timestamp::from_second(1_000).unwrap();
-        assert_eq!(
-            TopicUsage::default().line(&topic, now),
-            "t: 0 partitions, records unknown, size unknown, last write unknown, groups unknown, producers unknown"
-        );
+        let unknown = TopicUsage::default();
+        assert_eq!(unknown.describe_storage(&topic, now), "0 partitions, size unknown, last write unknown");
+        assert_eq!(unknown.describe_use(), "records unknown, groups unknown, producers unknown");
         let usage = TopicUsage {
             records: Some(1),
             written: Some(1),
@@ -213,12 +220,12 @@ mod tests {
             active_producers: Some(2),
             ..TopicUsage::default()
         };
+        assert_eq!(usage.describe_storage(&topic, now), "0 partitions, 2.00 KiB, last written 10s ago");
         assert_eq!(
-            usage.line(&topic, now),
-            "t: 0 partitions, at most 1 record, 2.00 KiB, last written 10s ago, read by g0, g1, g2, g3, g4 and 2 \
-             more, 2 producers in the last 5 minutes"
+            usage.describe_use(),
+            "at most 1 record, read by g0, g1, g2, g3, g4 and 2 more, 2 producers in the last 5 minutes"
         );
         let partly = TopicUsage { groups: vec!["g0".to_owned()], ..TopicUsage::default() };
-        assert!(partly.line(&topic, now).contains("read by g0 and perhaps others"));
+        assert!(partly.describe_use().contains("read by g0 and perhaps others"));
     }
 }

@@ -79,5 +79,5 @@ published!(FaultRuleRow, "dev fault add", "dev fault list", "dev fault wait", "d
 
 /// Prints rules.
 pub(super) fn show_rules(rules: Vec<RuleStatus>, context: &mut Context) -> Result<Exit, CliError> {
-    context.show(&Report::of(rules.into_iter().map(FaultRuleRow::from).collect()))
+    context.show_list(Report::of(rules.into_iter().map(FaultRuleRow::from).collect()))
 }

@@ -14,17 +14,18 @@ use jiff::Timestamp;
 use kr_ops::group::reset::changes;
 use kr_ops::group::reset::positions::{FileOffsets, GROUPS_NAMED, Target};
 use kr_ops::group::reset::request::{GroupNaming, PlannedReset, ResetRequest};
-use kr_ops::group::topics::{self, TopicChoice};
+use kr_ops::group::topics::TopicChoice;
 use kr_records::log_position::{PositionError, check_offset};
 use kr_text::duration::parse_duration;
 use kr_text::list::first_few;
 use kr_text::shell;
 
 use super::offsets_file::OffsetsFile;
-use super::select::GroupSelection;
+use super::select::{GroupSelection, with_topic_patterns};
 use crate::commands::prelude::*;
 use crate::inputs::files::read_text;
 use crate::inputs::selection::names::GroupNames;
+use crate::inputs::selection::patterns::{PartitionFilter, PatternArgs};
 use crate::output::Incomplete;
 use apply::PlannedOffsets;
 use offset_change::ResetRow;
@@ -47,7 +48,7 @@ const POSITION_NAMES: Names = Names::AnyOf(&[
 
 /// Arguments of `kr group reset`.
 #[derive(Debug, Args)]
-#[command(after_help = EXAMPLES)]
+#[command(after_help = EXAMPLES, mut_args = with_topic_patterns)]
 #[command(mut_arg("all_topics", |arg| arg.help("All topics in which the group has committed offsets, or all of group:OTHER or file:FILE")))]
 pub struct ResetArgs {
     #[command(flatten)]
@@ -66,12 +67,15 @@ pub struct ResetArgs {
     /// True for `kr offset import`, which also restores deleted groups.
     #[arg(skip)]
     creates_groups: bool,
+    /// Meaning of the topic names in `kr offset import`, whose groups are never patterns.
+    #[arg(skip)]
+    topic_patterns: Option<PatternArgs>,
 }
 
 const IMPORT_EXAMPLES: &str = "\
 Examples:
-  kr offset import offsets.csv --dry-run
-  kr offset import all-groups.csv billing --topic orders";
+  kr offset import offsets.csv billing --dry-run
+  kr offset import all-groups.csv --topic orders";
 
 /// Arguments of `kr offset import`, which is a reset to the offsets in a file.
 #[derive(Debug, Args)]
@@ -82,10 +86,8 @@ pub struct ImportArgs {
     file: String,
     #[command(flatten)]
     names: GroupNames,
-    /// Only import this topic, or some of its partitions; may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
-    #[arg(add = Names::TOPICS)]
-    topics: Vec<TopicChoice>,
+    #[command(flatten)]
+    topics: PartitionFilter,
     /// Wait up to this long for the members of a group to leave
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     wait_empty: Option<Duration>,
@@ -94,8 +96,8 @@ pub struct ImportArgs {
 }
 
 impl ResetArgs {
-    fn naming(&self) -> GroupNaming {
-        if self.pick.is_pattern() {
+    fn naming(&self, pick: &GroupSelection) -> GroupNaming {
+        if pick.is_pattern() {
             GroupNaming::Pattern
         } else if self.creates_groups {
             GroupNaming::AnyName
@@ -107,6 +109,7 @@ impl ResetArgs {
 
 impl From<ImportArgs> for ResetArgs {
     fn from(ImportArgs { file, names, topics, wait_empty, change }: ImportArgs) -> Self {
+        let PartitionFilter { topics, patterns } = topics;
         let topics = TopicArgs { topics, all_topics: false };
         Self {
             pick: GroupSelection::of(names),
@@ -115,6 +118,7 @@ impl From<ImportArgs> for ResetArgs {
             wait_empty,
             change,
             creates_groups: true,
+            topic_patterns: Some(patterns),
         }
     }
 }
@@ -122,10 +126,10 @@ impl From<ImportArgs> for ResetArgs {
 /// Selection of partitions.
 #[derive(Clone, Debug, Default, Args)]
 pub struct TopicArgs {
-    /// Topic, or some of its partitions (orders:0,2-5); may be repeated
-    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]", value_parser = topics::parse)]
-    #[arg(add = Names::TOPICS)]
-    pub topics: Vec<TopicChoice>,
+    /// Topic, or some of its partitions (orders:0,2-5); `-` reads them from standard input; may be repeated
+    #[arg(short = 't', long = "topic", value_name = "TOPIC[:PARTITIONS]")]
+    #[arg(add = Names::TOPICS, add = Dash::PipedNames)]
+    pub topics: Vec<String>,
     /// All topics in which the group has committed offsets
     #[arg(long, conflicts_with = "topics")]
     pub all_topics: bool,
@@ -142,16 +146,20 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     let (file, saved_types) = read_file(&target, context)?.map(|file| (file.offsets, file.types)).unzip();
-    let groups = selected_groups(args, file.as_ref(), context).await?;
+    let (pick, patterns) = args.pick.share_patterns(&args.topics.topics);
+    let patterns = args.topic_patterns.unwrap_or(patterns);
+    let topics = selected_topics(&args.topics.topics, patterns, file.as_ref(), context).await?;
+    let groups = selected_groups(args, &pick, file.as_ref(), context).await?;
     let preview = context.change.preview.clone();
     let request = ResetRequest {
         groups,
-        naming: args.naming(),
+        naming: args.naming(&pick),
         target: &target,
         position: &args.to,
         file,
         saved_types: saved_types.unwrap_or_default(),
-        topics: &args.topics.topics,
+        topics: &topics,
+        are_topics_matched: patterns.is_set(),
         all_topics: args.topics.all_topics,
         wait_empty: args.wait_empty,
         shown: preview.as_ref().and_then(|preview| preview.review.get()),
@@ -169,18 +177,34 @@ pub async fn run(args: &ResetArgs, context: &mut Context) -> Result<Exit, CliErr
     apply::run::<ResetRow>(context, planned, failures, &args.change).await
 }
 
+/// Returns the topics of `--topic`. With a file, a pattern selects among the topics in it.
+async fn selected_topics(
+    values: &[String],
+    patterns: PatternArgs,
+    file: Option<&FileOffsets>,
+    context: &mut Context,
+) -> Result<Vec<TopicChoice>, CliError> {
+    match file {
+        Some(file) => {
+            patterns.choices_among(values, file.values().flatten().map(|(partition, _)| &*partition.topic))
+        }
+        None => patterns.choices(values, context).await,
+    }
+}
+
 /// Returns the groups that the arguments select, or otherwise those in the file.
 async fn selected_groups(
     args: &ResetArgs,
+    pick: &GroupSelection,
     file: Option<&FileOffsets>,
     context: &mut Context,
 ) -> Result<Vec<String>, CliError> {
-    let Some(file) = file else { return args.pick.read(context).await };
-    if args.pick.names.is_empty() && !args.pick.is_many() {
+    let Some(file) = file else { return pick.read(context).await };
+    if pick.names.is_empty() && !pick.is_many() {
         return groups_in_file(file, args);
     }
 
-    let names = args.pick.read(context).await?;
+    let names = pick.read(context).await?;
     check_groups(file, &names, &args.to)?;
     note_unused_groups(file, &names, context);
     Ok(names)
@@ -224,10 +248,9 @@ fn check_groups(file: &FileOffsets, names: &[String], to: &str) -> Result<(), Cl
     let others: Vec<&str> = file.keys().flatten().map(String::as_str).take(GROUPS_NAMED).collect();
     let name = if to == "file:-" { "standard input" } else { to.trim_start_matches("file:") };
     let message = format!("{name} has no offsets of group \"{missing}\"");
-    Err(CliError::usage(message).hint(format!("it contains those of {}", others.join(", "))).hint(
-        "to give them to another group, export them without a group: \
-        `kr offset export GROUP -o csv --columns topic,partition,offset`",
-    ))
+    Err(CliError::usage(message)
+        .hint(format!("it contains those of {}", others.join(", ")))
+        .hint("to give them to another group, export that group alone as CSV: `kr offset export GROUP`"))
 }
 
 /// Lists the groups whose offsets in the file are not used, because their names may differ in case.
@@ -253,12 +276,8 @@ fn groups_in_file(file: &FileOffsets, args: &ResetArgs) -> Result<Vec<String>, C
         _ => format!("group reset GROUP {}", shell::option("--to", &args.to)),
     };
     let dry_run = if args.change.dry_run { " --dry-run" } else { "" };
-    let topics: String = args
-        .topics
-        .topics
-        .iter()
-        .map(|choice| format!(" {}", shell::option("--topic", &choice.to_string())))
-        .collect();
+    let topics: String =
+        args.topics.topics.iter().map(|topic| format!(" {}", shell::option("--topic", topic))).collect();
     Err(CliError::usage("specify a group: the file has offsets without one")
         .hint(format!("name the group that gets them: `kr {line}{topics}{dry_run}`")))
 }

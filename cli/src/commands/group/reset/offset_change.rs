@@ -41,7 +41,7 @@ fn note(row: &OffsetChange) -> Cell {
     }
 }
 
-published_as! { OffsetChange, table:
+published_as! { OffsetChange, table, is_in_review = true:
     /// A row of `kr group reset`.
     ResetRow = "kr.group.reset/v1", "group reset" | "offset reset" | "offset import", "nothing to set";
     /// A row of `kr group clone`.

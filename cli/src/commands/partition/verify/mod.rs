@@ -122,7 +122,7 @@ pub async fn run(args: &VerifyArgs, context: &mut Context) -> Result<Exit, CliEr
     let client = context.client().await?;
     client.catch_up(&[]).await;
     let mut report = Report { failures: Vec::from_iter(unconfirmed::outdated(&client)), ..Report::default() };
-    let named = args.selection.find(&client, &mut report.failures).await?;
+    let named = args.selection.find(context, &mut report.failures).await?;
     let UnconfirmedState { brokers: silent, wrong_brokers, .. } =
         unconfirmed::find_unconfirmed_state(&client).await;
     warn_of(&wrong_brokers, context);

@@ -29,6 +29,7 @@ use self::sample::{Figures, SampleLimits};
 use crate::commands::prelude::*;
 use crate::inputs::record_options::number::type_parser;
 use crate::inputs::record_options::schemas::{DecodeFlags, RecordSchemaArgs};
+use crate::inputs::selection::topics::TopicSelection;
 
 declare!("topic analyze", selects: Cluster, needs: [Records], covers: Visible);
 
@@ -48,9 +49,8 @@ Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct AnalyzeArgs {
-    /// Topic
-    #[arg(value_name = "TOPIC", add = Names::TOPICS, add = Dash::PipedNames)]
-    topic: String,
+    #[command(flatten)]
+    topics: TopicSelection,
     /// Only these partitions, such as 0,2,4-7
     #[arg(short = 'p', long = "partition", value_name = "PARTITIONS")]
     partitions: Option<PartitionSet>,
@@ -76,43 +76,49 @@ pub async fn run(args: &AnalyzeArgs, context: &mut Context) -> Result<Exit, CliE
     if args.window.is_zero() {
         return Err(CliError::usage("--window must be longer than 0"));
     }
+
+    let mut report = Report::default();
+    let with_internal = false;
+    for topic in args.topics.find_existing(context, with_internal, &mut report.failures).await? {
+        match args.partitions.as_ref().and_then(|partitions| partitions.missing(&topic)) {
+            Some(missing) => report.failures.push(missing),
+            None => report.items.push(analyze(&topic, args, &mut report.failures, context).await?),
+        }
+    }
+    context.show(&report)
+}
+
+/// Measures and samples one topic. Partitions that cannot be read are added to the failures.
+async fn analyze(
+    topic: &Topic,
+    args: &AnalyzeArgs,
+    failures: &mut Vec<Failure>,
+    context: &mut Context,
+) -> Result<TopicAnalysis, CliError> {
     let mut schemas = RecordSchemaArgs::default();
     if let Some(number) = args.key_type {
         schemas.set_default_number(RecordField::Key, number);
     }
-    let is_implied = context.config.topic_formats.of(&args.topic).describes(RecordField::Key);
+    let is_implied = context.config.topic_formats.of(&topic.name).describes(RecordField::Key);
     let flags = DecodeFlags { is_implied, ..DecodeFlags::default() };
-    let mut decoder = schemas.decoder(flags, &[args.topic.as_str().into()], context).await?;
+    let mut decoder = schemas.decoder(flags, &[topic.name.as_str().into()], context).await?;
 
     let client = context.client().await?;
-    let (_, topic) = client
-        .describe_topics(&[&args.topic])
-        .await?
-        .pop()
-        .ok_or_else(|| CliError::failed("the broker's response does not contain the topic"))?;
-    let topic = topic?;
-
-    let count = i32::try_from(topic.partitions.len()).unwrap_or(i32::MAX);
-    if let Some(missing) = args.partitions.as_ref().and_then(|set| set.first_from(count)) {
-        return Err(CliError::failed(format!("topic \"{}\" has no partition {missing}", topic.name)));
-    }
-    let partitions = measure::selected_partitions([&topic], args.partitions.as_ref());
-
-    let mut failures = Vec::new();
-    let mut figures = measure_partitions(&client, &topic, &partitions, args.window, context).await;
+    let partitions = measure::selected_partitions([topic], args.partitions.as_ref());
+    let mut figures = measure_partitions(&client, topic, &partitions, args.window, context).await;
     let unknown = figures.iter().filter(|(_, figures)| figures.offsets.is_none());
-    failures.extend(unknown.map(|(partition, _)| unreadable(&topic, partition)));
+    failures.extend(unknown.map(|(partition, _)| unreadable(topic, partition)));
 
     let limits = match args.limit {
         _ if args.all => SampleLimits { offsets: u64::MAX, bytes: u64::MAX },
         Some(offsets) => SampleLimits { offsets, bytes: u64::MAX },
         None => SampleLimits { offsets: DEFAULT_OFFSETS, bytes: DEFAULT_BYTES_MAX },
     };
-    let sample = sample::read(&client, limits, &mut figures, &mut failures, context).await?;
+    let sample = sample::read(&client, limits, &mut figures, failures, context).await?;
     let mut item = TopicAnalysis::of(&topic.name, args.window, figures.into_values().collect(), &sample);
     item.set_keys(&sample.analysis, args.top, |key| decoder.key_text(&topic.name, key));
     item.has_bars = context.io.stdout_is_terminal;
-    context.show(&Report { failures, ..Report::of(vec![item]) })
+    Ok(item)
 }
 
 fn unreadable(topic: &Topic, partition: &TopicPartition) -> Failure {
@@ -178,7 +184,10 @@ impl Item for TopicAnalysis {
     const KIND: &'static str = "kr.topic.analyze/v1";
 
     fn write(items: &[Self], page: &mut Page) {
-        items.iter().for_each(|item| page::write(item, page));
+        for item in items {
+            page.gap();
+            page::write(item, page);
+        }
     }
 
     fn name(&self) -> String {

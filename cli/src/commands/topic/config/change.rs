@@ -8,6 +8,7 @@ use kr_ops::config::key_change::format_value;
 use crate::change::resource_configs::edit::{self, ConfigChangeRow};
 use crate::change::resource_configs::pairs::{self, PairFileArgs};
 use crate::commands::prelude::*;
+use crate::inputs::selection::patterns::PatternArgs;
 use crate::inputs::selection::topics::TopicSelection;
 
 declare!(
@@ -58,15 +59,11 @@ pub struct UnsetArgs {
 
 #[derive(Debug, Args)]
 struct RestArgs {
-    /// Another topic; may be repeated
+    /// Same as TOPIC
     #[arg(short = 't', long = "topic", value_name = "TOPIC", add = Names::TOPICS)]
     topics: Vec<String>,
-    /// Treat topics as regular expressions that match whole names
-    #[arg(long, conflicts_with = "prefix")]
-    regex: bool,
-    /// Treat topics as name prefixes
-    #[arg(long)]
-    prefix: bool,
+    #[command(flatten)]
+    patterns: PatternArgs,
     #[command(flatten)]
     change: ChangeArgs,
 }
@@ -112,11 +109,12 @@ impl ConfigChangeRow for TopicConfigChangeRow {
 
 impl Item for TopicConfigChangeRow {
     const KIND: &'static str = "kr.topic.config.change/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("TOPIC", |row| Cell::text(&row.topic)),
         ("CONFIG|KEY", |row| Cell::text(&row.key)),
-        ("BEFORE", |row| Cell::text(format_value(row.before.as_ref(), row.own_before.is_none()))),
-        ("AFTER", |row| Cell::text(format_value(row.after.as_ref(), row.own_after.is_none()))),
+        ("BEFORE", |row| Cell::text(format_value(&row.key, row.before.as_ref(), row.own_before.is_none()))),
+        ("AFTER", |row| Cell::text(format_value(&row.key, row.after.as_ref(), row.own_after.is_none()))),
         ("OUTCOME", |row| if row.changed { Cell::done("changed") } else { Cell::text("unchanged") }),
     ];
     const IF_EMPTY: &str = "nothing to change";
@@ -173,7 +171,7 @@ async fn run(
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     names.extend(args.topics.iter().cloned());
-    let selection = TopicSelection::of(names, args.regex, args.prefix);
+    let selection = TopicSelection::of(names, args.patterns);
     let mut failures = Vec::new();
     let topics = selection.find_to_change(context, false, &mut failures).await?;
     let changes = topics.into_iter().map(|topic| (ConfigTarget::Topic(topic.name), edits.clone())).collect();

@@ -46,9 +46,9 @@ impl Item for ConfigDifferenceRow {
     const COLUMNS: Columns<Self> = &[
         ("CONFIG|KEY", |row| Cell::text(&row.key)),
         ("TOPIC", |row| Cell::text(&row.topic)),
-        ("VALUE", |row| Cell::text_or_dash(row.value.as_deref())),
+        ("VALUE", |row| Cell::config(&row.key, row.value.as_deref())),
         ("COMPARED WITH", |row| Cell::text(row.other.as_deref().unwrap_or("the default"))),
-        ("VALUE THERE|OTHER VALUE", |row| Cell::text_or_dash(row.other_value.as_deref())),
+        ("VALUE THERE|OTHER VALUE", |row| Cell::config(&row.key, row.other_value.as_deref())),
         ("SOURCE THERE|OTHER SOURCE", |row| Cell::text_or_dash(row.other_source)),
     ];
     const IF_EMPTY: &str = "no differences";

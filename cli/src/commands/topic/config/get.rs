@@ -2,6 +2,7 @@
 
 use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigTarget};
 use kr_ops::config::unknown_key;
+use kr_ops::manifest::config_value::show_value;
 
 use crate::commands::prelude::*;
 use crate::inputs::selection::topics::TopicSelection;
@@ -97,18 +98,14 @@ impl From<ConfigEntry> for ConfigRow {
 }
 
 impl ConfigRow {
-    /// Returns the value for text output.
-    pub fn shown(&self) -> &str {
-        match (&self.value, self.sensitive) {
-            (_, true) => "(secret)",
-            (Some(value), _) => value,
-            (None, _) => "-",
-        }
+    fn cell(&self) -> Cell {
+        if self.sensitive { Cell::text("(secret)") } else { Cell::config(&self.name, self.value.as_deref()) }
     }
 
     fn synonyms(&self) -> String {
         let one = |synonym: &SynonymRow| {
-            format!("{}={} ({})", synonym.name, synonym.value.as_deref().unwrap_or("-"), synonym.source)
+            let value = show_value(&synonym.name, synonym.value.as_deref().unwrap_or("-"));
+            format!("{}={value} ({})", synonym.name, synonym.source)
         };
         self.synonyms.iter().map(one).collect::<Vec<_>>().join(", ")
     }
@@ -121,7 +118,7 @@ pub fn table<'a>(configs: impl IntoIterator<Item = (&'a str, &'a ConfigRow)>) ->
         &[
             ("TOPIC", |(topic, _)| Cell::text(topic)),
             ("CONFIG", |(_, config)| Cell::text(&config.name)),
-            ("VALUE", |(_, config)| Cell::text(config.shown())),
+            ("VALUE", |(_, config)| config.cell()),
             ("SOURCE", |(_, config)| Cell::text(config.source)),
             ("TYPE", |(_, config)| Cell::text_or_dash(config.value_type)),
             ("SYNONYMS", |(_, config)| Cell::text(config.synonyms())),

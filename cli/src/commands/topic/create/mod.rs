@@ -11,9 +11,9 @@ use kr_client::admin::{CreatedTopic, NewTopic};
 use kr_maps::CollectMap;
 use kr_ops::existing::topic::ExistingTopic;
 use kr_ops::existing::{self, SettingDifference};
+use kr_ops::review::row::{ReviewRow, Sign, Subject};
 use kr_ops::send::Target;
 use kr_ops::topic_creation;
-use kr_text::list::first_lines;
 
 use crate::change::resource_configs::pairs::{refuse_conflicts, topic_config};
 use crate::commands::prelude::*;
@@ -29,9 +29,6 @@ Examples:
   kr topic create orders-copy --like orders
   kr topic create --file topics.yaml --if-not-exists --dry-run
   kr topic create audit --assign 1:2,2:3";
-
-/// Maximum number of hints about topics that differ. JSON has all.
-const HINTS_MAX: usize = 10;
 
 /// Arguments of `kr topic create`.
 #[derive(Debug, Args)]
@@ -119,6 +116,7 @@ impl TopicCreateRow {
 
 impl Item for TopicCreateRow {
     const KIND: &'static str = "kr.topic.create/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("TOPIC|NAME", |row| Cell::text(&row.name)),
         ("PARTITIONS", |row| Cell::maybe(row.partitions)),
@@ -127,6 +125,15 @@ impl Item for TopicCreateRow {
         ("DIFFERENCES", Self::differences_cell),
     ];
     const OPTIONAL_COLUMNS: &[&str] = &["DIFFERENCES"];
+
+    fn kept_row(&self) -> Option<ReviewRow> {
+        let differences = Vec::from_iter(self.differences.iter().map(ToString::to_string));
+        let detail = match differences.is_empty() {
+            true => "exists".to_owned(),
+            false => format!("exists, with {}", differences.join(", ")),
+        };
+        self.existed.then(|| ReviewRow::new(Sign::Keep, Subject::topic(&self.name), detail))
+    }
 }
 
 published!(TopicCreateRow, "topic create");
@@ -165,7 +172,10 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
         compare_existing(&topics, &mut report.items, context).await?;
     }
     let exit = context.show(&report)?;
-    warn_of_differences(&report.items, context);
+    change::existing::report_topics(
+        report.items.iter().map(|row| (row.name.as_str(), &row.differences[..])),
+        context,
+    );
     Ok(exit)
 }
 
@@ -193,28 +203,6 @@ async fn compare_existing(
         }
     }
     Ok(())
-}
-
-/// Counts the topics that are known to differ, and prints the commands that change them.
-fn warn_of_differences(rows: &[TopicCreateRow], context: &mut Context) {
-    let differs =
-        |row: &&TopicCreateRow| row.differences.iter().any(|difference| difference.actual.is_some());
-    let different: Vec<&TopicCreateRow> = rows.iter().filter(differs).collect();
-    match different[..] {
-        [] => return,
-        [row] => context.warning(format!("topic \"{}\" already exists with other settings", row.name)),
-        _ => context.warning(format!("{} topics already exist with other settings", different.len())),
-    }
-
-    let hints: Vec<&String> =
-        different.iter().flat_map(|row| &row.differences).flat_map(|difference| &difference.hint).collect();
-    let (shown, remainder) = first_lines(&hints, HINTS_MAX);
-    for hint in shown {
-        context.hint(hint);
-    }
-    if let Some(remainder) = remainder {
-        context.hint(format!("{remainder}, which -o json lists"));
-    }
 }
 
 /// Returns the topics described by the options, another topic or a file.

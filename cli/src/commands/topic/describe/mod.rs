@@ -18,11 +18,11 @@ use super::config::ConfigRow;
 use super::groups::{self, TopicGroupRow};
 use crate::commands::prelude::*;
 use crate::context::warnings::warn_without_controller;
-use crate::inputs::selection::names::TopicNames;
 use crate::inputs::selection::topics::TopicSelection;
 use crate::output::rows::acl::AclRow;
 use crate::output::rows::partition::{PartitionRow, partitions_table};
 use crate::output::rows::producer::{self, ProducerRow};
+use crate::output::{Fetched, ViewOptions};
 
 declare!("topic describe", selects: Cluster, needs: [Quorum, Brokers], covers: Visible);
 
@@ -34,7 +34,7 @@ Examples:
   kr topic list -o name | kr topic describe - -o json";
 
 /// Arguments of `kr topic describe`.
-#[derive(Debug, Default, Args)]
+#[derive(Clone, Debug, Default, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct DescribeArgs {
     #[command(flatten)]
@@ -48,6 +48,9 @@ pub struct DescribeArgs {
     /// Include defaults and inherited configs
     #[arg(long)]
     all_configs: bool,
+    /// Further sections, whose fields the output options name.
+    #[arg(skip)]
+    named_sections: Vec<Section>,
 }
 
 /// Part of a description.
@@ -69,12 +72,21 @@ enum Section {
 
 impl DescribeArgs {
     /// Returns the arguments for the default description of these topics.
-    pub fn of(names: TopicNames) -> Self {
-        Self { topics: TopicSelection::named(names), ..Self::default() }
+    pub fn of(topics: TopicSelection) -> Self {
+        Self { topics, ..Self::default() }
+    }
+
+    /// Adds the sections whose fields the output options name.
+    fn with_named_sections(&self, view: &ViewOptions) -> Self {
+        let of_fields =
+            [("groups", Section::Groups), ("producers", Section::Producers), ("acls", Section::Acls)];
+        let named = of_fields.into_iter().filter(|(field, _)| view.asks_for(&[field]));
+        Self { named_sections: named.map(|(_, section)| section).collect(), ..self.clone() }
     }
 
     fn wants(&self, section: Section) -> bool {
         match self.sections.as_slice() {
+            _ if self.named_sections.contains(&section) => true,
             [] => matches!(section, Section::Summary | Section::Configs | Section::Partitions),
             sections => sections.contains(&section) || section == Section::Configs && self.all_configs,
         }
@@ -89,13 +101,17 @@ struct Description {
     /// Lowest replica count among the partitions, after the reassignments in progress.
     replication_factor: usize,
     partitions: Vec<PartitionRow>,
-    /// Null unless that section was asked for and could be read.
-    configs: Option<Vec<ConfigRow>>,
-    /// Null unless that section was asked for.
+    /// Absent without that section; null if they could not be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    configs: Fetched<Vec<ConfigRow>>,
+    /// Absent without that section.
+    #[serde(skip_serializing_if = "Option::is_none")]
     groups: Option<Vec<TopicGroupRow>>,
-    /// Null unless that section was asked for.
+    /// Absent without that section.
+    #[serde(skip_serializing_if = "Option::is_none")]
     producers: Option<Vec<ProducerRow>>,
-    /// Literal, prefixed and wildcard ACLs that apply to the topic. Null unless that section was requested.
+    /// Literal, prefixed and wildcard ACLs that apply to the topic. Absent without that section, or if they could not be read.
+    #[serde(skip_serializing_if = "Option::is_none")]
     acls: Option<Vec<AclRow>>,
     /// Highest replica count among the partitions; null if all have the same.
     highest_replication_factor: Option<usize>,
@@ -110,6 +126,13 @@ struct ShownSections {
     partitions: bool,
 }
 
+impl Description {
+    /// Returns the configs that were read.
+    fn configs(&self) -> impl Iterator<Item = &ConfigRow> {
+        self.configs.iter().flatten().flatten()
+    }
+}
+
 impl Item for Description {
     const KIND: &'static str = "kr.topic.describe/v1";
 
@@ -118,7 +141,7 @@ impl Item for Description {
         if shows.summary {
             page.table(&tables::summary(items));
         }
-        if items.iter().any(|item| item.configs.as_ref().is_some_and(|configs| !configs.is_empty())) {
+        if items.iter().any(|item| item.configs().next().is_some()) {
             page.gap();
             page.table(&tables::configs(items));
         }
@@ -153,6 +176,7 @@ published!(Description, "topic describe", "topic get");
 
 /// Runs `kr topic describe`.
 pub async fn run(args: &DescribeArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let args = &args.with_named_sections(&context.view);
     let mut report = Report::default();
     let found = args.topics.find_with_ids(&args.ids, context, true).await?;
     let found = successes(found, &mut report.failures);
@@ -273,6 +297,7 @@ fn describe(
         };
 
         let is_wanted = |config: &ConfigEntry| args.all_configs || config.source == ConfigSource::Topic;
+        let configs = configs.map(|all| all.into_iter().filter(is_wanted).map(ConfigRow::from).collect());
         let name: Arc<str> = topic.name.as_str().into();
         let partition_row = |partition: &Partition| {
             let topic_partition = TopicPartition::new(Arc::clone(&name), partition.id);
@@ -293,7 +318,7 @@ fn describe(
             replication_factor: factor.lowest,
             highest_replication_factor: factor.is_mixed().then_some(factor.highest),
             partitions: topic.partitions.iter().map(partition_row).collect(),
-            configs: configs.map(|all| all.into_iter().filter(is_wanted).map(ConfigRow::from).collect()),
+            configs: args.wants(Section::Configs).then_some(configs),
             groups: has_groups.then(|| groups.remove(&topic.name).unwrap_or_default()),
             producers: facts.producers.as_mut().and_then(|all| all.remove(&topic.name)),
             acls: acls.as_ref().map(|acls| {

@@ -22,9 +22,7 @@ pub(super) fn summary(items: &[Description]) -> Table {
 
 /// Table of the configs section.
 pub(super) fn configs(items: &[Description]) -> Table {
-    let rows = items
-        .iter()
-        .flat_map(|topic| topic.configs.iter().flatten().map(|config| (topic.name.as_str(), config)));
+    let rows = items.iter().flat_map(|topic| topic.configs().map(|config| (topic.name.as_str(), config)));
     config::table(rows)
 }
 

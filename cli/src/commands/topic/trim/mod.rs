@@ -79,6 +79,7 @@ impl TrimRow {
 
 impl Item for TrimRow {
     const KIND: &'static str = "kr.topic.trim/v1";
+    const IS_IN_REVIEW: bool = true;
     const COLUMNS: Columns<Self> = &[
         ("TOPIC", |row| Cell::text(&row.topic)),
         ("PARTITION", |row| Cell::number(row.partition)),

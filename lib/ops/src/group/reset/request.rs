@@ -55,6 +55,8 @@ pub struct ResetRequest<'a> {
     pub saved_types: GroupTypes,
     /// Selected topics or partitions.
     pub topics: &'a [TopicChoice],
+    /// True if a pattern has matched these topics, so that those without a reader are left alone.
+    pub are_topics_matched: bool,
     /// True to select all topics with committed offsets.
     pub all_topics: bool,
     /// Time to wait for the members of the groups to leave.
@@ -161,9 +163,12 @@ impl ResetRequest<'_> {
     ) {
         readers.limit(wanted);
         let unread = unread_topics(readers, topics, &planned.failures, self.position);
-        if self.topics.is_empty() && !readers.topics_by_group.is_empty() {
-            // A file or another group may have more topics than the selected groups read.
-            unread.into_iter().for_each(|topic| observer.note(topic.message));
+        if (self.topics.is_empty() || self.are_topics_matched) && !readers.topics_by_group.is_empty() {
+            // A pattern, a file or another group may have more topics than the selected groups read.
+            if !unread.is_empty() {
+                let named = first_few(unread.iter().map(|topic| &topic.target), GROUPS_NAMED);
+                observer.note(format!("none of the selected groups consumes {named}"));
+            }
         } else if !unread.is_empty() {
             wanted.values_mut().for_each(|wanted| wanted.is_complete = false);
             planned.failures.extend(unread);

@@ -170,7 +170,10 @@ fn output_of_commands_gives_topics_with_their_own_configs_and_acls() {
     assert_eq!((&manifest(described), &manifest(listed)), (&wanted, &wanted));
     let listed = r#"{"items": [{"principal": "User:a", "permission": "deny", "operation": "describe-configs",
         "resource_type": "topic", "resource_name": "t-", "pattern": "prefixed", "host": "10.0.0.1"}]}"#;
-    assert_eq!(acls(&manifest(listed)), ["deny User:a describe-configs on topic \"t-\"... from 10.0.0.1"]);
+    assert_eq!(
+        acls(&manifest(listed)),
+        ["deny User:a describe-configs on topic prefix \"t-\" from 10.0.0.1"]
+    );
 }
 
 #[test]
@@ -295,7 +298,7 @@ fn no_cut_of_an_export_is_complete() {
     let other = to_yaml(&manifest("topics: [{name: other}]"), &[]);
     assert!(is_complete(&[&format!("{other}---\n{yaml}")]));
     assert!(!is_complete(&[&format!("{}---\n{yaml}", other.replace(LAST_LINE, ""))]));
-    let (start, _) = yaml.split_once("1\n\nacls").unwrap();
+    let (start, _) = yaml.split_once("d\n\nacls").unwrap();
     assert!(errors(start)[0].starts_with("c.yaml: the file is cut off"));
 }
 

@@ -201,7 +201,7 @@ fn removed_acls_name_the_access_that_no_other_acl_keeps() {
     );
     let state = secured(&format!("{OPS}, {own}, {prefix}"), Some("User:ops"), ALTER);
     assert_eq!(
-        of(&state, [Change::RemoveAcls(acls(own))]).effects[2..],
+        of(&state, [Change::RemoveAcls(acls(own))]).effects,
         ["User:b loses write on topic \"orders\""]
     );
 }
