@@ -34,7 +34,7 @@ pub fn seal_batches(mut bytes: &mut [u8]) {
             checksum.update(&batch[16..]);
             batch[12..16].copy_from_slice(&checksum.sum().to_be_bytes());
         } else {
-            let checksum = crc32c::crc32c(&batch[21..]);
+            let checksum = crc_fast::crc32_iscsi(&batch[21..]);
             batch[17..21].copy_from_slice(&checksum.to_be_bytes());
         }
         bytes = rest;

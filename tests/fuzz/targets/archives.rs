@@ -8,7 +8,7 @@ use std::io::Write;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crc32c::{crc32c, crc32c_append};
+use crc_fast::crc32_iscsi as crc32c;
 use kr_client::StartAt;
 use kr_copy::archive::Archive;
 use kr_copy::{GroupChoice, Selection, Source};
@@ -42,7 +42,7 @@ fn framed(input: &[u8]) -> Vec<u8> {
         if kind != b'!' {
             let header =
                 [&[kind][..], &(payload.len() as u32).to_be_bytes(), &crc32c(payload).to_be_bytes()].concat();
-            let checksum = crc32c_append(crc32c(&(archive.len() as u64).to_be_bytes()), &header);
+            let checksum = crc32c(&[&(archive.len() as u64).to_be_bytes()[..], &header].concat());
             archive.extend(header.into_iter().chain(checksum.to_be_bytes()));
         }
         archive.extend(payload);

@@ -36,7 +36,8 @@ fn framed(input: &[u8]) -> Vec<u8> {
         let raw_block = &(entries.len() << 3).to_le_bytes()[..3];
         let frame = [&[kind][..], &time, &time, &[0; 8], header, raw_block, entries].concat();
         file.extend(
-            [&(frame.len() as u32).to_le_bytes()[..], &crc32c::crc32c(&frame).to_le_bytes(), &frame].concat(),
+            [&(frame.len() as u32).to_le_bytes()[..], &crc_fast::crc32_iscsi(&frame).to_le_bytes(), &frame]
+                .concat(),
         );
     }
     file

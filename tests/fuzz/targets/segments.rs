@@ -60,7 +60,7 @@ fn sealed(name: &str, mut content: Vec<u8>) -> Vec<u8> {
     if name.contains(".log") {
         kr_fuzz::seal_batches(&mut content);
     } else if name.ends_with(".snapshot") && content.len() > 6 {
-        let checksum = crc32c::crc32c(&content[6..]);
+        let checksum = crc_fast::crc32_iscsi(&content[6..]);
         content[2..6].copy_from_slice(&checksum.to_be_bytes());
     }
     content

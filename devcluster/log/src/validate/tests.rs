@@ -24,7 +24,7 @@ fn check(bytes: &[u8], config: &LogConfig) -> Result<Valid, AppendError> {
 fn patched(bytes: &Bytes, at: usize, with: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     bytes[at..at + with.len()].copy_from_slice(with);
-    let crc = crc32c::crc32c(&bytes[21..]);
+    let crc = crc_fast::crc32_iscsi(&bytes[21..]);
     bytes[17..21].copy_from_slice(&crc.to_be_bytes());
     bytes
 }
@@ -207,7 +207,7 @@ fn raft_batch_must_continue_the_log_and_have_an_epoch() {
 fn highly_compressed_batch_is_limited_only_by_the_size_of_its_records() {
     // Half a mebibyte of incompressible data, followed by zeros. The compression ratio is 60 to 1.
     let mut value: Vec<u8> =
-        (0..1u32 << 17).flat_map(|i| crc32c::crc32c(&i.to_be_bytes()).to_be_bytes()).collect();
+        (0..1u32 << 17).flat_map(|i| crc_fast::crc32_iscsi(&i.to_be_bytes()).to_be_bytes()).collect();
     value.resize(30 << 20, 0);
     let mut builder = BatchBuilder::new(Offset::ZERO).codec(Codec::Zstd);
     builder.push(NOW, None, Some(&value), &[]);

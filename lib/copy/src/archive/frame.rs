@@ -86,7 +86,7 @@ pub fn starts_like_archive(bytes: &[u8]) -> bool {
 }
 
 fn header_checksum(position: u64, fields: &[u8]) -> u32 {
-    crc32c::crc32c_append(crc32c::crc32c(&position.to_be_bytes()), fields)
+    crc_fast::crc32_iscsi(&[&position.to_be_bytes(), fields].concat())
 }
 
 /// Writer of frames.
@@ -116,7 +116,7 @@ impl<W: Write> FrameWriter<W> {
         }
         let mut header = vec![kind];
         header.put_u32(u32::try_from(payload.len()).map_err(io::Error::other)?);
-        header.put_u32(crc32c::crc32c(&payload));
+        header.put_u32(crc_fast::crc32_iscsi(&payload));
         header.put_u32(header_checksum(self.position, &header));
         self.output.write_all(&header)?;
         self.output.write_all(&payload)?;
@@ -267,7 +267,7 @@ impl<R: BufRead + Seek> FrameReader<R> {
         if payload.len() < length {
             return Err(FrameError::Cut);
         }
-        if crc32c::crc32c(&payload) != payload_checksum {
+        if crc_fast::crc32_iscsi(&payload) != payload_checksum {
             return Err(damaged("the checksum of a frame does not match"));
         }
 

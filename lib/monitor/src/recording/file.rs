@@ -98,7 +98,7 @@ fn next_frame(bytes: &[u8]) -> Option<(Frame, &[u8])> {
     let (crc, rest) = rest.split_first_chunk::<4>()?;
     let length = usize::try_from(u32::from_le_bytes(*length)).ok()?;
     let (frame, after) = rest.split_at_checked(length)?;
-    if crc32c::crc32c(frame) != u32::from_le_bytes(*crc) {
+    if crc_fast::crc32_iscsi(frame) != u32::from_le_bytes(*crc) {
         return None;
     }
     Some((Frame::of_bytes(frame).ok()?, after))
@@ -155,7 +155,7 @@ impl RecordingFile {
             let length = u32::try_from(bytes.len()).unwrap_or(u32::MAX);
             let mut out = Vec::with_capacity(bytes.len() + 8);
             out.extend_from_slice(&length.to_le_bytes());
-            out.extend_from_slice(&crc32c::crc32c(&bytes).to_le_bytes());
+            out.extend_from_slice(&crc_fast::crc32_iscsi(&bytes).to_le_bytes());
             out.extend_from_slice(&bytes);
             self.file.write_all(&out)?;
             self.bytes += out.len() as u64;

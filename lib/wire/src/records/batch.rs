@@ -138,7 +138,7 @@ impl<'a> Iterator for Batches<'a> {
 
 /// Returns the CRC-32C of a batch. It covers all bytes from the attributes on.
 fn crc_of(batch: &[u8]) -> u32 {
-    crc32c::crc32c(&batch[ATTRIBUTES_AT..])
+    crc_fast::crc32_iscsi(&batch[ATTRIBUTES_AT..])
 }
 
 /// Sets the base offset of a batch. The CRC does not cover it.

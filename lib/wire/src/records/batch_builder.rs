@@ -31,12 +31,15 @@ pub struct BatchBuilder {
     base_timestamp: i64,
     max_timestamp: i64,
     count: i32,
-    records: Writer,
+    /// Room for the header, followed by the records.
+    bytes: Writer,
 }
 
 impl BatchBuilder {
     /// Starts a batch with create time and without compression, producer or leader epoch.
     pub fn new(base_offset: Offset) -> Self {
+        let mut bytes = Writer::new(false);
+        bytes.raw(&[0; HEADER_BYTES]);
         Self {
             base_offset,
             leader_epoch: None,
@@ -50,8 +53,13 @@ impl BatchBuilder {
             base_timestamp: -1,
             max_timestamp: -1,
             count: 0,
-            records: Writer::new(false),
+            bytes,
         }
+    }
+
+    /// Allocates room for records of this size, so that they are not moved when more are added.
+    pub fn reserve(&mut self, bytes: usize) {
+        self.bytes.reserve(bytes);
     }
 
     /// Sets the partition leader epoch.
@@ -129,7 +137,7 @@ impl BatchBuilder {
         }
         self.max_timestamp = self.max_timestamp.max(timestamp_ms);
         let deltas = (timestamp_ms.wrapping_sub(self.base_timestamp), self.count);
-        write_record(&mut self.records, deltas, key, value, headers);
+        write_record(&mut self.bytes, deltas, key, value, headers);
         self.count += 1;
     }
 
@@ -145,7 +153,7 @@ impl BatchBuilder {
 
     /// Returns the current size of the batch in bytes without compression.
     pub fn size(&self) -> usize {
-        HEADER_BYTES + self.records.len()
+        self.bytes.len()
     }
 
     /// Returns the offset after the last record so far.
@@ -159,16 +167,19 @@ impl BatchBuilder {
     /// Panics without records, because such a batch has no last offset.
     pub fn build(self) -> Bytes {
         assert!(self.count > 0, "a batch without records has no last offset");
-        let (codec, records) = match compression::compress_at(self.codec, self.level, self.records.as_slice())
-        {
-            Ok(compressed) => (self.codec, compressed),
-            Err(_) => (Codec::None, Cow::Borrowed(self.records.as_slice())),
+        let mut bytes = self.bytes.into_vec();
+        let codec = match compression::compress_at(self.codec, self.level, &bytes[HEADER_BYTES..]) {
+            Ok(Cow::Owned(compressed)) => {
+                bytes = [&[0; HEADER_BYTES][..], &compressed].concat();
+                self.codec
+            }
+            Ok(Cow::Borrowed(_)) | Err(_) => Codec::None,
         };
         let attributes = self.attributes.with_codec(codec);
 
-        let mut batch = Writer::with_capacity(HEADER_BYTES + records.len(), false);
+        let mut batch = Writer::with_capacity(HEADER_BYTES, false);
         batch.i64(self.base_offset.0);
-        batch.i32(length(HEADER_BYTES - LENGTH_END + records.len()));
+        batch.i32(length(bytes.len() - LENGTH_END));
         batch.i32(LeaderEpoch::to_wire(self.leader_epoch));
         batch.i8(MAGIC);
 
@@ -186,12 +197,13 @@ impl BatchBuilder {
         batch.i16(self.producer_epoch);
         batch.i32(self.base_sequence.unwrap_or(-1));
         batch.i32(self.count);
-        batch.raw(&records);
 
-        let mut batch = batch.into_vec();
-        let crc = crc32c::crc32c(&batch[crc_end..]);
-        batch[crc_start..crc_end].copy_from_slice(&crc.to_be_bytes());
-        Bytes::from(batch)
+        bytes[..HEADER_BYTES].copy_from_slice(batch.as_slice());
+        let crc = crc_fast::crc32_iscsi(&bytes[crc_end..]);
+        bytes[crc_start..crc_end].copy_from_slice(&crc.to_be_bytes());
+        // A batch may be kept for long.
+        bytes.shrink_to(bytes.len() + bytes.len() / 4);
+        Bytes::from(bytes)
     }
 }
 

@@ -6,13 +6,27 @@
 //! reads.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
 use std::fmt;
 use std::io::{self, Read, Write};
 use std::str::FromStr;
 
-use flate2::read::MultiGzDecoder;
+use flate2::bufread::MultiGzDecoder;
 use flate2::write::GzEncoder;
 use lz4_flex::frame::{BlockMode, BlockSize, FrameDecoder, FrameEncoder, FrameInfo};
+use zstd::zstd_safe::{CCtx, CParameter, DCtx, ResetDirective};
+
+/// Default level of gzip. Its output is about 1 % larger than that of zlib's default, and takes less than half the time.
+const GZIP_LEVEL: u32 = 4;
+
+/// Size above which a thread does not keep the state of zstd for the next batch.
+const KEPT_STATE_BYTES: usize = 16 << 20;
+
+thread_local! {
+    // Creating the state of zstd costs more than a small batch.
+    static ZSTD_DECODER: RefCell<DCtx<'static>> = RefCell::new(DCtx::create());
+    static ZSTD_ENCODER: RefCell<CCtx<'static>> = RefCell::new(CCtx::create());
+}
 
 /// Compression codec of a batch. Its number is stored in the attributes of the batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -125,14 +139,23 @@ pub fn decompress(codec: Codec, input: &[u8], limit: Limit) -> Result<Vec<u8>, C
     match codec {
         Codec::None if input.len() > limit => Err(CompressionError::TooLarge { codec, limit }),
         Codec::None => Ok(input.to_vec()),
-        Codec::Gzip => drain(codec, MultiGzDecoder::new(input), limit),
+        Codec::Gzip => drain(codec, MultiGzDecoder::new(input), input, limit),
         Codec::Snappy => decompress_snappy(input, limit),
-        Codec::Lz4 => drain(codec, FrameDecoder::new(input), limit),
-        Codec::Zstd => {
-            let decoder = zstd::stream::read::Decoder::with_buffer(input).map_err(malformed(codec))?;
-            drain(codec, decoder, limit)
-        }
+        Codec::Lz4 => drain(codec, FrameDecoder::new(input), input, limit),
+        Codec::Zstd => ZSTD_DECODER.with_borrow_mut(|state| {
+            // The previous input may have ended inside a frame.
+            state.reset(ResetDirective::SessionOnly).map_err(zstd_error).map_err(malformed(codec))?;
+            let output = drain(codec, zstd::stream::read::Decoder::with_context(input, state), input, limit);
+            if state.sizeof() > KEPT_STATE_BYTES {
+                *state = DCtx::create();
+            }
+            output
+        }),
     }
+}
+
+fn zstd_error(code: usize) -> io::Error {
+    io::Error::other(zstd::zstd_safe::get_error_name(code))
 }
 
 fn malformed<E: fmt::Display>(codec: Codec) -> impl FnOnce(E) -> CompressionError {
@@ -140,8 +163,9 @@ fn malformed<E: fmt::Display>(codec: Codec) -> impl FnOnce(E) -> CompressionErro
 }
 
 /// Reads a decoder to its end, or up to one byte more than the limit.
-fn drain(codec: Codec, decoder: impl Read, limit: usize) -> Result<Vec<u8>, CompressionError> {
-    let mut output = Vec::new();
+fn drain(codec: Codec, decoder: impl Read, input: &[u8], limit: usize) -> Result<Vec<u8>, CompressionError> {
+    // Most records shrink to a third, and a buffer that grows is copied.
+    let mut output = Vec::with_capacity(input.len().saturating_mul(3).min(limit));
     decoder.take((limit as u64).saturating_add(1)).read_to_end(&mut output).map_err(malformed(codec))?;
     if output.len() > limit {
         return Err(CompressionError::TooLarge { codec, limit });
@@ -220,17 +244,28 @@ pub fn compress_at(
         Codec::Gzip => gzip(input, level),
         Codec::Snappy => snappy(input),
         Codec::Lz4 => lz4(input),
-        Codec::Zstd => zstd::stream::encode_all(input, level.unwrap_or(zstd::DEFAULT_COMPRESSION_LEVEL)),
+        Codec::Zstd => zstd(input, level.unwrap_or(zstd::DEFAULT_COMPRESSION_LEVEL)),
     };
     compressed.map(Cow::Owned).map_err(malformed(codec))
 }
 
 fn gzip(input: &[u8], level: Option<i32>) -> io::Result<Vec<u8>> {
-    let level = level.and_then(|level| u32::try_from(level).ok()).map(|level| level.min(9));
-    let mut encoder =
-        GzEncoder::new(Vec::new(), level.map_or_else(Default::default, flate2::Compression::new));
+    let level = level.and_then(|level| u32::try_from(level).ok()).map_or(GZIP_LEVEL, |level| level.min(9));
+    let mut encoder = GzEncoder::new(Vec::new(), flate2::Compression::new(level));
     encoder.write_all(input)?;
     encoder.finish()
+}
+
+fn zstd(input: &[u8], level: i32) -> io::Result<Vec<u8>> {
+    ZSTD_ENCODER.with_borrow_mut(|state| {
+        state.set_parameter(CParameter::CompressionLevel(level)).map_err(zstd_error)?;
+        let mut output = Vec::with_capacity(zstd::zstd_safe::compress_bound(input.len()));
+        let result = state.compress2(&mut output, input).map_err(zstd_error);
+        if state.sizeof() > KEPT_STATE_BYTES {
+            *state = CCtx::create();
+        }
+        result.map(|_| output)
+    })
 }
 
 fn snappy(input: &[u8]) -> io::Result<Vec<u8>> {

@@ -83,7 +83,7 @@ pub fn encode(entries: &[ProducerEntry]) -> Vec<u8> {
     });
     let mut file = Writer::with_capacity(COVERED_AT + covered.len(), false);
     file.i16(VERSION);
-    file.u32(crc32c::crc32c(covered.as_slice()));
+    file.u32(crc_fast::crc32_iscsi(covered.as_slice()));
     file.raw(covered.as_slice());
     file.into_vec()
 }
@@ -99,7 +99,7 @@ pub fn decode(file: &[u8]) -> Result<Vec<ProducerEntry>, ProducerSnapshotError> 
         return Err(ProducerSnapshotError::Version(version));
     }
     let stored = reader.u32()?;
-    let computed = crc32c::crc32c(&file[COVERED_AT..]);
+    let computed = crc_fast::crc32_iscsi(&file[COVERED_AT..]);
     if stored != computed {
         return Err(ProducerSnapshotError::Crc { stored, computed });
     }

@@ -108,7 +108,7 @@ fn lay_out(batch: &Batch<'_>, changed: RecomputedFields, records: &[u8]) -> Vec<
     put(BASE_TIMESTAMP_AT, &changed.base_timestamp.to_be_bytes());
     put(MAX_TIMESTAMP_AT, &changed.max_timestamp.to_be_bytes());
     put(COUNT_AT, &changed.count.to_be_bytes());
-    let crc = crc32c::crc32c(&bytes[ATTRIBUTES_AT..]);
+    let crc = crc_fast::crc32_iscsi(&bytes[ATTRIBUTES_AT..]);
     bytes[CRC_AT..][..4].copy_from_slice(&crc.to_be_bytes());
     bytes
 }
