@@ -120,31 +120,37 @@ impl Tally {
             .for_each(|topic| *topic.verified.get_or_insert(0) += records);
     }
 
-    /// Adds a topic of the contents, with its name in the target.
-    pub fn add_topic(&mut self, contents: &Contents, name: &str, target: &str, created: bool) {
-        let mut offsets = Vec::new();
+    /// Adds topics of the contents, each with its name in the target, and true if this run creates it there.
+    pub fn add_topics<'a>(
+        &mut self,
+        contents: &Contents,
+        topics: impl Iterator<Item = (&'a str, &'a str, bool)>,
+    ) {
+        let mut offsets: BTreeMap<&str, Vec<TranslatedOffset>> = BTreeMap::new();
         for (id, group) in &contents.groups {
-            offsets.extend(group.offsets.iter().filter(|committed| committed.topic == name).map(
-                |committed| TranslatedOffset {
+            for committed in &group.offsets {
+                offsets.entry(&committed.topic).or_default().push(TranslatedOffset {
                     group: id.clone(),
                     partition: committed.partition,
                     source: committed.offset,
                     target: None,
-                },
-            ));
+                });
+            }
         }
 
-        let described = contents.topics.get(name);
-        let topic = TopicCopy {
-            source: name.to_owned(),
-            target: target.to_owned(),
-            partitions: described.map_or(0, |topic| topic.offsets.len()),
-            created,
-            offsets,
-            deleted_in_source: described.is_some_and(|topic| topic.state != TopicState::Live),
-            ..TopicCopy::default()
-        };
-        self.topics.insert(name.to_owned(), topic);
+        for (name, target, created) in topics {
+            let described = contents.topics.get(name);
+            let topic = TopicCopy {
+                source: name.to_owned(),
+                target: target.to_owned(),
+                partitions: described.map_or(0, |topic| topic.offsets.len()),
+                created,
+                offsets: offsets.remove(name).unwrap_or_default(),
+                deleted_in_source: described.is_some_and(|topic| topic.state != TopicState::Live),
+                ..TopicCopy::default()
+            };
+            self.topics.insert(name.to_owned(), topic);
+        }
     }
 
     /// Sets the counts of the topics to the number of offsets that are left to copy.

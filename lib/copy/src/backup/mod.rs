@@ -120,10 +120,12 @@ impl ArchiveCopy {
 
     fn count_topics(&mut self) {
         let contents = &self.source.contents;
+        let is_stored = |name| {
+            self.earlier.as_ref().is_some_and(|earlier| earlier.runs.contents.topics.contains_key(name))
+        };
+        self.tally
+            .add_topics(contents, contents.topics.keys().map(|name| (&**name, &**name, !is_stored(name))));
         for (name, topic) in &contents.topics {
-            let is_stored =
-                self.earlier.as_ref().is_some_and(|earlier| earlier.runs.contents.topics.contains_key(name));
-            self.tally.add_topic(contents, name, name, !is_stored);
             if let Some(failure) = topic.missing_configs(name) {
                 self.tally.problems.push_for(Affected::Topic(name.clone()), failure);
             }

@@ -56,7 +56,7 @@ impl Source {
     pub fn list(mut self, observer: &mut dyn Observer) -> Report<TopicCopy> {
         self.selection.verifies = true;
         let mut tally = self.start_tally(observer);
-        self.contents.topics.keys().for_each(|name| tally.add_topic(&self.contents, name, name, false));
+        tally.add_topics(&self.contents, self.contents.topics.keys().map(|name| (&**name, &**name, false)));
         tally.topics.values_mut().for_each(|topic| topic.is_listed = true);
 
         if let Some(archive) = self.archive() {

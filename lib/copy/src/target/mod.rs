@@ -184,9 +184,8 @@ impl ClusterCopy {
         }
         copy.plan_schema_changes().await?;
 
-        for (name, topic) in &copy.topics {
-            copy.tally.add_topic(&copy.source.contents, name, &topic.name, topic.new.is_some());
-        }
+        let topics = copy.topics.iter().map(|(name, topic)| (&**name, &*topic.name, topic.new.is_some()));
+        copy.tally.add_topics(&copy.source.contents, topics);
         copy.mark_altered_topics();
         copy.tally.estimate(&copy.ranges());
         if !copy.options.only_compares {

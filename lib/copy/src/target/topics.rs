@@ -397,8 +397,9 @@ impl ClusterCopy {
                 target.progress.restart(created.id.map(|id| id.to_string()));
             }
         }
+        let new: BTreeMap<&str, _> = new.iter().map(|topic| (topic.name.as_str(), topic)).collect_map();
         for (_, failure) in sent.failures {
-            let topic = new.iter().find(|topic| topic.name == failure.target);
+            let topic = new.get(failure.target.as_str()).copied();
             if let Some((topic, source)) = topic.zip(sources.get(&failure.target)) {
                 self.drop_topic(source, not_created(topic, failure));
             }
