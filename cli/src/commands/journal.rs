@@ -19,9 +19,12 @@ pub struct JournalArgs {
 
 /// Runs `kr journal`.
 pub fn run(args: &JournalArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let mut entries = selected_entries(context)?;
+    let needs_all = args.all || context.view.condition.is_some();
+    let entries = selected_entries(context, (!needs_all).then_some(args.limit))?;
+    let mut rows = Vec::from_iter(entries.into_iter().map(ChangeRow::from));
+    context.keep_matching(&mut rows)?;
     if !args.all {
-        entries.drain(..entries.len().saturating_sub(args.limit));
+        rows.drain(..rows.len().saturating_sub(args.limit));
     }
-    context.show_list(Report::of(entries.into_iter().map(ChangeRow::from).collect()))
+    context.show(&Report::of(rows))
 }

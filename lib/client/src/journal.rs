@@ -18,6 +18,12 @@ use kr_os::private_file::{ExistingFile, open_private};
 /// Size of the end of the journal in which a new id must not occur. Only ids of the same second can be equal.
 const RECENT_BYTES: u64 = 512 * 1024;
 
+/// Size of the end of the journal that is searched first for a recent change.
+const FIRST_READ_BYTES: u64 = 128 * 1024;
+
+/// Maximum number of changes between two with the same id, which must have begun in the same second.
+const EQUAL_IDS_DISTANCE_MAX: usize = 100;
+
 /// Outcome of a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -192,11 +198,39 @@ impl Journal {
 
     /// Returns all changes, oldest first. Empty if the file does not exist.
     pub fn entries(&self) -> io::Result<Vec<JournalEntry>> {
-        let file = match File::open(&self.file) {
+        self.entries_from(0)
+    }
+
+    /// Returns the newest changes, oldest first. Reads further back until `are_enough` accepts them, or they are all.
+    pub fn recent_entries(
+        &self,
+        are_enough: &dyn Fn(&[JournalEntry]) -> bool,
+    ) -> io::Result<Vec<JournalEntry>> {
+        let length = fs::metadata(&self.file).map_or(0, |file| file.len());
+        let mut bytes = FIRST_READ_BYTES;
+        while bytes < length / 2 {
+            let mut entries = self.entries_from(length - bytes)?;
+            // An earlier change with the same id would change the number of this one.
+            entries.drain(..entries.len().min(EQUAL_IDS_DISTANCE_MAX));
+            if are_enough(&entries) {
+                return Ok(entries);
+            }
+            bytes *= 4;
+        }
+        self.entries()
+    }
+
+    /// Returns the changes that begin after this position in the file.
+    fn entries_from(&self, start: u64) -> io::Result<Vec<JournalEntry>> {
+        let mut file = match File::open(&self.file) {
             Ok(file) => file,
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
             Err(error) => return Err(error),
         };
+        if start > 0 {
+            file.seek(SeekFrom::Start(start))?;
+        }
+
         let mut indexes: BTreeMap<String, usize> = BTreeMap::new();
         let mut entries: Vec<JournalEntry> = Vec::new();
         for line in BufReader::new(file).split(b'\n') {
@@ -220,7 +254,7 @@ impl Journal {
                         entries[*index].undone_by = Some(by);
                     }
                 }
-                // The line is incomplete after a crash, or has an event that this version does not use.
+                // The line is cut or incomplete after a crash, or has an event that this version does not use.
                 Err(_) => {}
             }
         }

@@ -16,7 +16,7 @@ use kr_text::shell::option;
 use kr_text::size::parse_bytes;
 
 use super::secrets;
-use crate::change::journal::entries;
+use crate::change::journal::recent_entries;
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
 
@@ -100,7 +100,12 @@ impl From<&RestoredValue> for UndoRow {
 ///
 /// Without `--unsafe`, it refuses if these values have changed since.
 pub async fn run(args: UndoArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let entry = select_change(args.id.as_deref(), &entries(context)?)?.clone();
+    // The beginning of an id may also match older changes.
+    let id = args.id.as_deref();
+    let is_found = |entries: &[JournalEntry]| {
+        select_change(id, entries).is_ok_and(|entry| id.is_none_or(|id| id == LAST || id == entry.id))
+    };
+    let entry = select_change(id, &recent_entries(context, &is_found)?)?.clone();
     require_id_or_question(&args, &entry, context)?;
     let mut undo = undo_data_of(&entry)?;
     if args.chooses_rate() && !undo.set_throttle(args.throttle) {
@@ -160,7 +165,8 @@ async fn plan(
     refuse_waiting_run(&client, args, entry, context).await?;
     let deletes_topics = undo.parts().iter().any(|part| matches!(part, UndoData::DeleteTopics { .. }));
     let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
-    PlannedUndo::of_cluster(&client, &workers, (entry, undo), &entries(context)?, context).await
+    let since_entry = recent_entries(context, &|entries| entries.iter().any(|other| other.id == entry.id))?;
+    PlannedUndo::of_cluster(&client, &workers, (entry, undo), &since_entry, context).await
 }
 
 fn leaves_copies_running(change: &Change) -> bool {
@@ -191,6 +197,9 @@ async fn refuse_waiting_run(
     entry: &JournalEntry,
     context: &mut Context,
 ) -> Result<(), CliError> {
+    if !context.journal().is_some_and(|journal| journal.is_running(&entry.id)) {
+        return Ok(());
+    }
     let Some(planned) = change::reassignment::live_runs(client, context).remove(&entry.id) else {
         return Ok(());
     };

@@ -6,6 +6,7 @@ mod connecting;
 mod consuming;
 mod hostile;
 mod inspecting;
+mod journal;
 mod one_cluster;
 mod producing;
 mod secure;
