@@ -158,13 +158,13 @@ pub struct ConfigSynonym {
 
 /// Optional details of configs to request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ConfigDetail {
+pub struct ConfigDetail<'a> {
     /// True to include the values that apply if the config is not set.
     pub synonyms: bool,
     /// True to include the documentation (Kafka 2.6 and newer).
     pub documentation: bool,
     /// Names of the configs to return; all if absent.
-    pub keys: Option<&'static [&'static str]>,
+    pub keys: Option<&'a [&'a str]>,
 }
 
 /// Result of each target.
@@ -184,15 +184,19 @@ impl Client {
     pub async fn describe_all_configs(
         &self,
         targets: &[ConfigTarget],
-        detail: ConfigDetail,
+        detail: ConfigDetail<'_>,
     ) -> Result<ConfigResult<Vec<ConfigEntry>>, Error> {
+        let keys = detail.keys.map(|keys| Vec::from_iter(keys.iter().map(|key| wire_text(key))));
+        let detail =
+            ConfigDetail { synonyms: detail.synonyms, documentation: detail.documentation, keys: None };
         let mut described = BTreeMap::new();
         for requests in by_route(targets).chunks(REQUESTS_AT_ONCE) {
             let asked = requests.iter().map(|(route, targets)| {
                 let client = self.clone();
                 let route = *route;
                 let targets = Vec::from_iter(targets.iter().copied().cloned());
-                async move { client.describe_configs_at(route, targets, detail).await }
+                let keys = keys.clone();
+                async move { client.describe_configs_at(route, targets, keys, detail).await }
             });
             for answer in all_results(asked.collect()).await {
                 described.extend(answer?);
@@ -213,14 +217,15 @@ impl Client {
         &self,
         route: Route<'_>,
         targets: Vec<ConfigTarget>,
-        detail: ConfigDetail,
+        keys: Option<Vec<StrBytes>>,
+        detail: ConfigDetail<'_>,
     ) -> Result<ConfigResult<Vec<ConfigEntry>>, Error> {
         let what = match targets.as_slice() {
             [one] => format!("describe the configs of {one}"),
             many => format!("describe the configs of {} resources", many.len()),
         };
         let resources: Vec<DescribeConfigsResource> =
-            targets.iter().map(|target| resource(target, detail)).collect();
+            targets.iter().map(|target| resource(target, keys.clone())).collect();
         let build = |version| {
             DescribeConfigsRequest::default()
                 .with_resources(resources.clone())
@@ -266,9 +271,8 @@ fn missing_in_response(target: &ConfigTarget) -> Error {
     Error::Records { what: "read the response".to_owned(), reason: format!("it does not contain {target}") }
 }
 
-fn resource(target: &ConfigTarget, detail: ConfigDetail) -> DescribeConfigsResource {
+fn resource(target: &ConfigTarget, keys: Option<Vec<StrBytes>>) -> DescribeConfigsResource {
     let (kind, name) = target.resource();
-    let keys = detail.keys.map(|keys| keys.iter().map(|key| wire_text(key)).collect());
     DescribeConfigsResource::default()
         .with_resource_type(kind)
         .with_resource_name(wire_text(&name))

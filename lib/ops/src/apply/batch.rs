@@ -129,8 +129,7 @@ async fn key_changes(
         return Ok(found);
     }
 
-    let targets: Vec<ConfigTarget> = edits.iter().map(|(target, _)| target.clone()).collect();
-    for ((target, edits), (_, configs)) in edits.iter().zip(edit::describe(client, &targets).await?) {
+    for ((target, edits), (_, configs)) in edits.iter().zip(edit::describe_edited(client, &edits).await?) {
         let configs = configs?;
         for edit in edits {
             found.insert((target.resource().1, edit.name.clone()), KeyChange::of(target, edit, &configs));

@@ -1,12 +1,13 @@
 //! Changes single configs of any resource: predicts the new values, and verifies the values that the
 //! cluster reports.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{
     ChangeWait, ConfigDetail, ConfigEdit, ConfigEntry, ConfigResult, ConfigSource, ConfigTarget,
 };
 use kr_client::{Client, Route};
+use kr_kafka::configs::topic_key;
 use kr_maps::CollectMap;
 use kr_text::shell;
 use kr_wire::api::ApiKey;
@@ -19,7 +20,8 @@ use crate::observer::Observer;
 use crate::report::{Failure, Report};
 
 /// Values with the values that would apply without them.
-const WITH_SYNONYMS: ConfigDetail = ConfigDetail { synonyms: true, documentation: false, keys: None };
+const WITH_SYNONYMS: ConfigDetail<'static> =
+    ConfigDetail { synonyms: true, documentation: false, keys: None };
 
 /// Edits per resource.
 pub type Edits = Vec<(ConfigTarget, Vec<ConfigEdit>)>;
@@ -44,8 +46,8 @@ pub async fn add_expected_effects(
     name: TargetName,
     report: &mut Report<KeyChange>,
 ) -> Result<Vec<Finding>, OpsError> {
-    let targets: Vec<ConfigTarget> = edits.iter().map(|(target, _)| target.clone()).collect();
-    let mut routes: Vec<Route<'_>> = targets.iter().map(ConfigTarget::route).collect();
+    let targets = Vec::from_iter(edits.iter().map(|(target, _)| target));
+    let mut routes: Vec<Route<'_>> = targets.iter().map(|target| target.route()).collect();
     routes.dedup();
     // Log levels are not in the metadata log, and can be changed without a controller.
     if !targets.iter().all(|target| matches!(target, ConfigTarget::BrokerLogger(_))) {
@@ -53,7 +55,7 @@ pub async fn add_expected_effects(
     }
 
     let mut unknown = Vec::new();
-    for ((target, edits), (_, configs)) in edits.iter().zip(describe(client, &targets).await?) {
+    for ((target, edits), (_, configs)) in edits.iter().zip(describe_edited(client, &edits).await?) {
         let configs = match configs {
             Ok(configs) => configs,
             Err(error) => {
@@ -109,7 +111,36 @@ pub async fn describe(
     client: &Client,
     targets: &[ConfigTarget],
 ) -> Result<ConfigResult<Vec<ConfigEntry>>, OpsError> {
-    let mut described = client.describe_all_configs(targets, WITH_SYNONYMS).await?;
+    describe_keys(client, targets, None).await
+}
+
+/// Like [`describe`], but may leave out the configs that do not matter for these edits.
+pub(crate) async fn describe_edited(
+    client: &Client,
+    edits: &Edits,
+) -> Result<ConfigResult<Vec<ConfigEntry>>, OpsError> {
+    let targets = Vec::from_iter(edits.iter().map(|(target, _)| target.clone()));
+    let keys =
+        edits.iter().flat_map(|(target, edits)| edits.iter().map(move |edit| (target, edit.name.as_str())));
+    describe_keys(client, &targets, sufficient_keys(keys).as_deref()).await
+}
+
+/// Returns the keys to request for edits, or `None` for all. Configs of brokers depend on others, and an unknown key is
+/// compared with all real ones.
+fn sufficient_keys<'a>(edited: impl Iterator<Item = (&'a ConfigTarget, &'a str)>) -> Option<Vec<&'a str>> {
+    let stands_alone =
+        |target: &ConfigTarget, key| matches!(target, ConfigTarget::Topic(_)) && topic_key(key).is_some();
+    let keys: Option<BTreeSet<&str>> =
+        edited.map(|(target, key)| stands_alone(target, key).then_some(key)).collect();
+    keys.map(Vec::from_iter)
+}
+
+async fn describe_keys(
+    client: &Client,
+    targets: &[ConfigTarget],
+    keys: Option<&[&str]>,
+) -> Result<ConfigResult<Vec<ConfigEntry>>, OpsError> {
+    let mut described = client.describe_all_configs(targets, ConfigDetail { keys, ..WITH_SYNONYMS }).await?;
     let mut entries = described.iter().flat_map(|(_, configs)| configs.iter().flatten());
     if !targets.contains(&ConfigTarget::BrokerDefault) && !entries.any(lacks_fallback) {
         return Ok(described);
@@ -169,10 +200,12 @@ pub async fn read_back(client: &Client, report: &mut Report<KeyChange>, observer
     let mut targets: Vec<ConfigTarget> = report.items.iter().map(|change| change.target.clone()).collect();
     targets.dedup();
     let foreseen = report.items.clone();
+    let keys = sufficient_keys(foreseen.iter().map(|change| (&change.target, change.key.as_str())));
+    let detail = ConfigDetail { keys: keys.as_deref(), ..WITH_SYNONYMS };
     let mut wait = ChangeWait::new(client);
 
     loop {
-        let described = client.describe_all_configs(&targets, WITH_SYNONYMS).await.unwrap_or_default();
+        let described = client.describe_all_configs(&targets, detail).await.unwrap_or_default();
         let configs: BTreeMap<ConfigTarget, Vec<ConfigEntry>> =
             described.into_iter().filter_map(|(target, configs)| Some((target, configs.ok()?))).collect_map();
         if configs.len() < targets.len() {

@@ -210,8 +210,9 @@ async fn configs(client: &Client, changes: &[Change]) -> Found {
     }
 
     let resources: Vec<ConfigTarget> = keys.keys().cloned().collect();
-    let described =
-        client.describe_all_configs(&resources, ConfigDetail::default()).await.unwrap_or_default();
+    let all_keys = Vec::from_iter(BTreeSet::from_iter(keys.values().flatten().copied()));
+    let detail = ConfigDetail { keys: Some(&all_keys), ..ConfigDetail::default() };
+    let described = client.describe_all_configs(&resources, detail).await.unwrap_or_default();
     let identities = described.into_iter().filter_map(|(resource, entries)| {
         let entries = match entries {
             Err(error) if is_unknown(&error) => Vec::new(),

@@ -69,7 +69,7 @@ pub async fn run(command: ConfigCommand, context: &mut Context) -> Result<Exit, 
 async fn read_configs(
     client: &Client,
     topics: &[Topic],
-    detail: ConfigDetail,
+    detail: ConfigDetail<'_>,
     failures: &mut Vec<Failure>,
 ) -> Result<Vec<(Topic, Vec<ConfigEntry>)>, CliError> {
     let targets: Vec<ConfigTarget> = topics.iter().map(|t| ConfigTarget::Topic(t.name.clone())).collect();

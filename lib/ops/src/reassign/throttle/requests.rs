@@ -51,7 +51,7 @@ pub(super) async fn read(client: &Client, targets: BTreeSet<ConfigTarget>) -> Pr
 }
 
 /// Returns the selection of the throttle configs in a request.
-pub(super) fn detail() -> ConfigDetail {
+pub(super) fn detail() -> ConfigDetail<'static> {
     ConfigDetail { keys: Some(&KEYS), ..ConfigDetail::default() }
 }
 
