@@ -163,7 +163,7 @@ impl ItemFields {
     pub(super) fn arrange(mut self, view: &ViewOptions) -> Result<Self, CliError> {
         if let Some(sort) = &view.sort {
             let order = self.order(&self.known(&sort.column)?, sort.is_descending);
-            self.items = order.into_iter().map(|index| self.items[index].clone()).collect();
+            self.items = order.into_iter().map(|index| self.items[index].take()).collect();
         }
         if view.columns.is_empty() {
             return Ok(self);
@@ -238,7 +238,7 @@ fn compare(a: &Value, b: &Value, is_descending: bool) -> Ordering {
 }
 
 /// Returns the fields that the JSON schema of an item declares.
-fn declared(schema: &Schema) -> Vec<String> {
+pub(super) fn declared(schema: &Schema) -> Vec<String> {
     let properties = schema.get("properties").and_then(Value::as_object);
     properties.map(|properties| properties.keys().cloned().collect()).unwrap_or_default()
 }

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::answer::Answer;
 use super::change_summary::ChangeSummary;
+use super::delimited::field_lines;
 use super::page::PagePart;
 use super::{Incomplete, Item, Page};
 use crate::output::hint::Target;
@@ -34,7 +35,8 @@ pub(crate) trait AnyItems {
         report: &AnyReport<'_>,
         context: Option<&str>,
     ) -> Option<serde_json::Result<Vec<u8>>>;
-
+    /// Returns the [`field_lines`] of the items, if they are [`Item::IS_BULK`].
+    fn bulk_fields(&self) -> Option<serde_json::Result<Vec<u8>>>;
     /// Returns the JSON schema of an item.
     fn schema(&self) -> Schema;
 }
@@ -66,6 +68,10 @@ impl<T: Item> AnyItems for Vec<T> {
         context: Option<&str>,
     ) -> Option<serde_json::Result<Vec<u8>>> {
         if T::IS_BULK { Some(super::json::document(report, self, context)) } else { None }
+    }
+
+    fn bulk_fields(&self) -> Option<serde_json::Result<Vec<u8>>> {
+        if T::IS_BULK { Some(field_lines(self)) } else { None }
     }
 
     fn schema(&self) -> Schema {
@@ -125,6 +131,10 @@ impl AnyItems for TargetedItems<'_> {
         context: Option<&str>,
     ) -> Option<serde_json::Result<Vec<u8>>> {
         self.report.items.bulk_document(report, context)
+    }
+
+    fn bulk_fields(&self) -> Option<serde_json::Result<Vec<u8>>> {
+        self.report.items.bulk_fields()
     }
 
     fn schema(&self) -> Schema {

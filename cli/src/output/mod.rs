@@ -9,6 +9,7 @@ mod arrange;
 pub(crate) mod change_summary;
 mod columns;
 pub(crate) mod condition;
+pub(crate) mod delimited;
 pub(crate) mod diagnosis;
 mod fields;
 pub(crate) mod hint;
@@ -52,7 +53,8 @@ pub trait Item: Serialize + JsonSchema + Sized + 'static {
     /// Name and version of the JSON document's format: `kr.topic.list/v1`.
     const KIND: &'static str;
 
-    /// True if there can be very many items, and none contains advice. They get their own, faster code for `-o json`.
+    /// True if there can be very many items, none contains advice, and each has all fields. They get their own, faster
+    /// code for JSON and CSV.
     const IS_BULK: bool = false;
 
     /// True if only an option selects these items. A command that fails early prints the kind of its usual items.

@@ -5,18 +5,18 @@
 //! item types.
 
 use kr_text::message::Level;
+use kr_text::names;
 use kr_text::yaml::{self, Layout};
-use kr_text::{names, spreadsheet};
 use minijinja::value::{Kwargs, StringInput};
 use serde_json::Value;
 
 use super::arrange::{self, arrange};
 use super::change_summary::ChangeSummary;
 use super::escape::escape;
-use super::fields::{ItemFields, resolve, value_as_text};
+use super::fields::{ItemFields, value_as_text};
 use super::items::{AnyItems, AnyReport};
 use super::options::{Format, ViewOptions};
-use super::{Page, Table, json, markdown, sort};
+use super::{Page, Table, delimited, json, markdown, sort};
 use crate::error::CliError;
 
 /// Properties of the output destination.
@@ -66,10 +66,8 @@ pub(crate) fn render(
                 .collect::<Result<Vec<_>, _>>()
                 .map(|lines| lines.concat())
         }
-        Format::Csv | Format::Tsv => {
-            let rows = ItemFields::for_csv(report.items, view)?.arrange_with_headings(report.items, view)?;
-            csv(&rows, if view.format == Format::Csv { b',' } else { b'\t' }, view)
-        }
+        Format::Csv => delimited::text(report.items, b',', view),
+        Format::Tsv => delimited::text(report.items, b'\t', view),
         Format::Prometheus => Err(CliError::usage("-o prometheus does not work with these options")),
         Format::Markdown => Ok(comment(report).into_bytes()),
         Format::Template => template(&arranged(report.items, view)?, &view.text),
@@ -134,43 +132,6 @@ fn name_lines(items: &dyn AnyItems, view: &ViewOptions) -> Result<String, CliErr
         order = fields.order(&fields.known(&sort.column)?, sort.is_descending);
     }
     Ok(order.into_iter().map(|at| format!("{}\n", names::to_line(&items.name(at)))).collect())
-}
-
-/// Formats the fields as delimited text. Control characters are escaped, and formulas are marked as text.
-fn csv(fields: &ItemFields, delimiter: u8, view: &ViewOptions) -> Result<Vec<u8>, CliError> {
-    let failed = |error: csv::Error| CliError::internal("cannot write CSV").caused_by(error);
-    let values =
-        fields.items.iter().flat_map(|item| fields.names.iter().map(move |name| resolve(item, name)));
-    let style = quote_style(values.filter_map(Value::as_str));
-    let mut writer =
-        csv::WriterBuilder::new().delimiter(delimiter).quote_style(style).from_writer(Vec::new());
-    if !view.no_headers && !fields.names.is_empty() {
-        writer.write_record(fields.names.iter().map(|name| escape(name).into_owned())).map_err(failed)?;
-    }
-    for item in &fields.items {
-        let cells = fields.names.iter().map(|name| csv_cell(resolve(item, name)));
-        writer.write_record(cells).map_err(failed)?;
-    }
-    writer.into_inner().map_err(|error| CliError::internal("cannot write CSV").caused_by(error.into_error()))
-}
-
-/// Returns the text of a cell of CSV or TSV.
-pub(crate) fn csv_cell(value: &Value) -> String {
-    let escaped = match value {
-        // Text that looks like the code of a character must differ from that character.
-        Value::String(text) if text.contains('\\') => names::to_line(text),
-        value => escape(&value_as_text(value)).into_owned(),
-    };
-    spreadsheet::as_text(&escaped).into_owned()
-}
-
-/// Returns the quoting for CSV with these texts. Without quotes, readers drop the blanks around a text and take a line
-/// that starts with `#` for a comment.
-pub(crate) fn quote_style<'a>(mut texts: impl Iterator<Item = &'a str>) -> csv::QuoteStyle {
-    match texts.any(|text| text.starts_with('#') || text.trim() != text) {
-        true => csv::QuoteStyle::NonNumeric,
-        false => csv::QuoteStyle::Necessary,
-    }
 }
 
 /// Evaluates an RFC 9535 expression and prints one value per line; the braces of kubectl's syntax are optional.

@@ -12,7 +12,7 @@ use serde_json::value::RawValue;
 use super::layout::{Layout, Notation};
 use super::request::ConsumeRequest;
 use crate::error::CliError;
-use crate::output::render::csv_cell;
+use crate::output::delimited::csv_cell;
 
 /// Converter of the text that the output has collected.
 #[derive(Debug)]

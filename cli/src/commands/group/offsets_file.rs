@@ -19,7 +19,7 @@ use kr_text::{document, escape, file, names, spreadsheet};
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 use serde::Deserialize;
 
-use crate::output::render::quote_style;
+use crate::output::delimited::quote_style;
 
 /// Error for a row without a group if other rows have one. It must not apply to all groups.
 const NO_GROUP: &str = "it has no group";
