@@ -133,19 +133,25 @@ func latency(ctx context.Context, client *kgo.Client) time.Duration {
 	return times[count/2]
 }
 
-func rate(ctx context.Context, client *kgo.Client, size int) time.Duration {
-	topic := fmt.Sprint("peer-rate-", size)
-	create(ctx, client, topic, ratePartitions)
+// rate returns the time of the last of three rounds, because a server's first ones mostly take memory from the system.
+func rate(ctx context.Context, client *kgo.Client, size int) (took time.Duration) {
 	value := make([]byte, size)
-	var began time.Time
-	for _, bytes := range []int{rateBytes / 4, rateBytes} {
-		began = time.Now()
-		for range bytes / size {
+	for round := range 3 {
+		topic := fmt.Sprint("peer-rate-", size, "-", round)
+		if round > 0 {
+			must(kadm.NewClient(client).DeleteTopic(ctx, fmt.Sprint("peer-rate-", size, "-", round-1)))
+		}
+		create(ctx, client, topic, ratePartitions)
+		write(ctx, client, topic, value)
+
+		began := time.Now()
+		for range rateBytes / size {
 			client.Produce(ctx, &kgo.Record{Topic: topic, Value: value}, func(record *kgo.Record, err error) { must(record, err) })
 		}
 		must(0, client.Flush(ctx))
+		took = time.Since(began)
 	}
-	return time.Since(began)
+	return took
 }
 
 func silence(ctx context.Context, client *kgo.Client) (longest time.Duration) {
