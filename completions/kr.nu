@@ -4330,7 +4330,7 @@ module completions {
     --prefix                  # Treat GROUP as name prefixes; without a group, the names in --topic
     --all-groups              # Select all groups
     --topic(-t): string       # Only this topic, or some of its partitions; `-` reads them from standard input; may be repeated
-    --csv                     # Write the CSV that Kafka's own tools read (the default)
+    --csv                     # Write CSV as Kafka's own tools do (the default)
     --json                    # Write one JSON document; same as -o json
     --output(-o): string@"nu-complete kr offset export output" # Output format: table, wide, name, json, jsonl, yaml, csv, tsv, jsonpath=EXPR, template=TEXT
     --columns: string         # Only show these columns, in this order; table headings and field names both work

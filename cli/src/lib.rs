@@ -30,8 +30,8 @@ mod watch;
 use std::ffi::OsString;
 use std::num::ParseIntError;
 
+use clap::ArgMatches;
 use clap::error::{ContextKind, ErrorKind};
-use clap::{ArgMatches, FromArgMatches};
 use kr_ops::error::Kind;
 use kr_ops::report::Failure;
 use kr_text::local_time::show_exact_time;
@@ -39,7 +39,7 @@ use kr_text::zone;
 use tracing_subscriber::fmt::format::Writer;
 use tracing_subscriber::fmt::time::FormatTime;
 
-use commands::{Cli, Command};
+use commands::Command;
 use config::Config;
 use context::program::{NestedRun, Program};
 use context::{Context, suggest};
@@ -156,10 +156,7 @@ fn show_nothing(matches: &ArgMatches, context: &mut Context) -> Result<Exit, Cli
 }
 
 fn run_line(words: Vec<OsString>, context: &mut Context) -> Exit {
-    let parsed = tree::full()
-        .try_get_matches_from(words)
-        .and_then(|matches| Cli::from_arg_matches(&matches).map(|cli| (cli, matches)));
-    match parsed {
+    match tree::parse(&words) {
         Ok((cli, matches)) => match ViewOptions::of(&matches) {
             Ok(view) => {
                 context.view = view;
@@ -182,9 +179,7 @@ fn run_nested(words: Vec<OsString>, context: &mut Context) -> NestedRun<'_> {
     Box::pin(async move {
         let (cli, matches) = tree::parse(&words)
             .map_err(|error| CliError::internal("cannot read the command line").caused_by(error))?;
-        let _rights = rights::declare(&matches);
-        context.declare_need_of_controller(&matches);
-        commands::run(cli.command, context).await
+        commands::run_nested(cli.command, &matches, context).await
     })
 }
 
@@ -316,7 +311,7 @@ impl FormatTime for LogTime {
 /// Prints help and version to stdout, and usage errors to stderr.
 fn finish_parse(error: &clap::Error, args: &[OsString], io: &mut Io) -> Exit {
     let words = typed_words(args);
-    let page = || help::page(&tree::full(), &words, io.screen().map(|screen| screen.columns));
+    let page = || help::page(&tree::for_line(&words), &words, io.screen().map(|screen| screen.columns));
     let (text, is_wanted) = match error.kind() {
         _ if words.first().is_some_and(|word| word == "options") => (help::shared_options(), true),
         ErrorKind::DisplayVersion => (error.to_string(), true),

@@ -116,7 +116,8 @@ fn command_for(words: &[String], later: &[String], environment: &Environment) ->
         return (with_names(line.command, &line.typed), line.words);
     }
 
-    let mut root = tree::full();
+    // The last word is incomplete, even if it equals the name of a command.
+    let mut root = tree::for_line(words.get(1..words.len().saturating_sub(1)).unwrap_or_default());
     if config_pair::is_taken_by(SplitLine::of(&root, words.get(1..).unwrap_or_default()).command) {
         root = root.mut_arg("config", |arg| {
             arg.add(Names::AnyOf(&[Names::Pairs(&Names::TopicConfigs), Names::Paths]))

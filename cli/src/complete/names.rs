@@ -67,7 +67,7 @@ pub(super) fn of(kind: Names, current: &str, typed: &TypedCommand) -> Vec<String
         Names::MigrationChecks => texts(kr_migrate::checks::all().map(|check| check.id)),
         Names::MigrationPhases => texts(Phase::ALL.map(Phase::name)),
         Names::Contexts => contexts(typed).unwrap_or_default(),
-        Names::Changes => changes(typed).unwrap_or_default(),
+        Names::Changes => changes(current, typed).unwrap_or_default(),
         Names::DevClusters | Names::DevNodes | Names::DevRacks | Names::DevUsers | Names::DevSnapshots => {
             of_dev_clusters(kind, typed).unwrap_or_default()
         }
@@ -117,7 +117,7 @@ fn texts(names: impl IntoIterator<Item = impl ToString>) -> Vec<String> {
 
 /// Returns the commands that may follow these words.
 fn subcommands(words: &[String]) -> Vec<String> {
-    let root = tree::full();
+    let root = tree::for_line(words);
     let parent = words.iter().try_fold(&root, |command, word| command.find_subcommand(word));
     let commands = parent.into_iter().flat_map(Command::get_subcommands);
     texts(commands.filter(|command| !command.is_hide_set()).map(Command::get_name))
@@ -128,8 +128,16 @@ fn contexts(typed: &TypedCommand) -> Option<Vec<String>> {
     Some(Store::read(&file, false).ok()?.contexts.into_keys().collect())
 }
 
-fn changes(typed: &TypedCommand) -> Option<Vec<String>> {
-    let entries = Journal::at(typed.environment.journal_file()?).entries().ok()?;
+/// Returns the newest changes that can be undone, and all whose id may begin with `current`.
+fn changes(current: &str, typed: &TypedCommand) -> Option<Vec<String>> {
+    const NEWEST: usize = 200;
+    let journal = Journal::at(typed.environment.journal_file()?);
+    // An id begins with its time.
+    let entries = journal
+        .recent_entries(&|entries| {
+            entries.len() >= NEWEST && (current.is_empty() || *entries[0].id < *current)
+        })
+        .ok()?;
     Some(entries.into_iter().filter(|entry| entry.is_undoable()).map(|entry| entry.id).collect())
 }
 

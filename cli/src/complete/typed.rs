@@ -47,9 +47,11 @@ impl TypedCommand {
             };
         }
 
-        let root = tree::full().ignore_errors(true);
-        let matches =
-            root.clone().try_get_matches_from(config_pair::renamed(&args, tree::full)).unwrap_or_default();
+        let root = tree::for_line(words.get(1..).unwrap_or_default()).ignore_errors(true);
+        let matches = root
+            .clone()
+            .try_get_matches_from(config_pair::renamed(&args, tree::for_line))
+            .unwrap_or_default();
         let (path, arguments) = innermost(&matches);
         let command = path.split(' ').try_fold(&root, |command, word| command.find_subcommand(word));
         let has_values = command.into_iter().flat_map(clap::Command::get_arguments).any(|arg| {

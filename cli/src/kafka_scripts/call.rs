@@ -4,13 +4,16 @@ use std::ffi::OsString;
 use std::pin::Pin;
 use std::time::{Duration, Instant};
 
+use clap::ArgMatches;
 use kr_ops::error::Kind;
+use kr_ops::report::Failure;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 
 use super::consent::Consent;
 use super::options::ScriptOptions;
 use crate::args::GlobalArgs;
+use crate::commands::{self, Command};
 use crate::config::{ValueSource, are_among, split};
 use crate::context::Context;
 use crate::error::{CliError, Exit};
@@ -162,14 +165,17 @@ impl Call {
 
     /// Runs a command of `kr` with the streams of the script.
     pub(super) async fn run(&mut self, words: &[&str]) -> Result<(), ScriptError> {
-        let line: Vec<OsString> = ["kr"].iter().chain(words).map(OsString::from).collect();
-        // The values come from the user, so a line that does not parse is no bug.
-        if let Err(error) = crate::parse::tree::parse(&line) {
-            let text = error.to_string();
-            let reason = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
-            return Err(CliError::usage(reason.split_whitespace().collect::<Vec<_>>().join(" ")).into());
-        }
-        match (self.context.program.run_nested)(line, &mut self.context).await? {
+        let (command, matches) = parse(words)?;
+        self.run_parsed(command, &matches).await
+    }
+
+    /// Like [`Self::run`], for the result of [`parse`].
+    pub(super) async fn run_parsed(
+        &mut self,
+        command: Command,
+        matches: &ArgMatches,
+    ) -> Result<(), ScriptError> {
+        match Box::pin(commands::run_nested(command, matches, &mut self.context)).await? {
             Exit::DONE => Ok(()),
             Exit::INTERRUPTED => Err(CliError::new(Kind::Interrupted, "interrupted").into()),
             _ => Err(ScriptError::Reported(String::new())),
@@ -254,14 +260,47 @@ impl Call {
 
     /// Prints a line with names from the cluster, which must not affect a terminal.
     pub(super) fn print_escaped(&mut self, line: &str) -> Result<(), ScriptError> {
-        let parts: Vec<_> = line.split('\t').map(kr_text::escape::escape).collect();
-        self.print(&parts.join("\t"))
+        self.print_all_escaped([line])
+    }
+
+    /// Like [`Self::print_escaped`], for many lines at once.
+    pub(super) fn print_all_escaped(
+        &mut self,
+        lines: impl IntoIterator<Item = impl AsRef<str>>,
+    ) -> Result<(), ScriptError> {
+        let mut text = String::new();
+        for line in lines {
+            for (index, part) in line.as_ref().split('\t').enumerate() {
+                text.extend([if index == 0 { "" } else { "\t" }, &kr_text::escape::escape(part)]);
+            }
+            text.push('\n');
+        }
+        Ok(self.context.io.print_result(text)?)
+    }
+
+    /// Prints what could not be read. Fails if there are failures.
+    pub(super) fn report(&mut self, failures: &[Failure]) -> Result<(), ScriptError> {
+        self.context.print_gaps_and_failures(failures);
+        failures
+            .first()
+            .map_or(Ok(()), |first| Err(ScriptError::Reported(self.context.shown_failure(first).message)))
     }
 
     /// Prints a line to standard output.
     pub(super) fn print(&mut self, line: &str) -> Result<(), ScriptError> {
         Ok(self.context.io.print_result(format!("{line}\n"))?)
     }
+}
+
+/// Parses a command of `kr`. Its values come from the user, so a line that does not parse is no bug.
+pub(super) fn parse(words: &[&str]) -> Result<(Command, ArgMatches), CliError> {
+    let line: Vec<OsString> = ["kr"].iter().chain(words).map(OsString::from).collect();
+    let (cli, matches) = crate::parse::tree::parse(&line).map_err(|error| {
+        let text = error.to_string();
+        let reason = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
+        CliError::usage(reason.split_whitespace().collect::<Vec<_>>().join(" "))
+    })?;
+    Ok((cli.command, matches))
 }
 
 /// Takes the options for the connection, and applies them to those of `kr`. Returns true if they name a cluster.

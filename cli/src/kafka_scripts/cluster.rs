@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use kr_client::Route;
 use kr_client::admin::ClusterNode;
 use kr_maps::CollectMap;
+use kr_ops::report::Failure;
 use kr_text::count::counted;
-use serde::Deserialize;
 
-use super::call::{Call, Document, ScriptError, pause};
+use super::call::{Call, ScriptError, pause};
 use crate::error::CliError;
 
 pub(super) const VERSIONS_OPTIONS: &str = "bootstrap-server= command-config=";
@@ -19,37 +20,12 @@ pub(super) const READY_OPTIONS: &str = "b= z= config= c=";
 pub(super) const COMMANDS: &[&str] = &["cluster-id", "api-versions", "list-endpoints"];
 pub(super) const READY_COMMANDS: &[&str] = &["kafka-ready", "zk-ready"];
 
-/// Item of `kr broker list`.
-#[derive(Deserialize)]
-pub(super) struct ListedBroker {
-    pub(super) id: i32,
-    pub(super) address: Option<String>,
-    fenced: Option<bool>,
+pub(super) async fn active_brokers(call: &mut Call) -> Result<Vec<ClusterNode>, CliError> {
+    nodes(call, false).await
 }
 
-#[derive(Deserialize)]
-struct ApiRange {
-    node: i32,
-    key: i16,
-    name: Option<String>,
-    min: i16,
-    max: i16,
-}
-
-#[derive(Deserialize)]
-struct ClusterId {
-    cluster_id: String,
-}
-
-pub(super) async fn active_brokers(call: &mut Call) -> Result<Vec<ListedBroker>, ScriptError> {
-    let mut brokers: Vec<ListedBroker> = call.items(&["broker", "list"]).await?;
-    brokers.retain(|broker| broker.address.is_some() && broker.fenced != Some(true));
-    Ok(brokers)
-}
-
-pub(super) async fn cluster_id(call: &mut Call) -> Result<String, ScriptError> {
-    let ids: Vec<ClusterId> = call.items(&["cluster", "id"]).await?;
-    Ok(ids.into_iter().map(|item| item.cluster_id).collect())
+pub(super) async fn cluster_id(call: &mut Call) -> Result<String, CliError> {
+    crate::commands::cluster::id::of(&call.context.client().await?)
 }
 
 /// Runs `kafka-broker-api-versions`. Unlike the other scripts, it does not wait for a broker.
@@ -67,37 +43,36 @@ async fn nodes(call: &mut Call, includes_fenced: bool) -> Result<Vec<ClusterNode
 
 /// Like Kafka's tools, it names the nodes that do not answer, and succeeds if another one does.
 async fn print_api_versions(call: &mut Call) -> Result<(), ScriptError> {
-    let Document { items: ranges, errors } = call.document::<ApiRange>(&["cluster", "api-versions"]).await?;
-    if ranges.is_empty()
-        && let Some(error) = errors.into_iter().next()
-    {
-        return Err(ScriptError::Reported(error.message));
-    }
-
-    for ClusterNode { id, address, rack, .. } in nodes(call, false).await? {
+    let client = call.context.client().await?;
+    let nodes = nodes(call, false).await?;
+    let mut failures = Vec::new();
+    for ClusterNode { id, address, rack, .. } in &nodes {
         let rack = rack.as_deref().unwrap_or("null");
         let node = format!("{address} (id: {id} rack: {rack} isFenced: false)");
-        if ranges.iter().all(|range| range.node != id.0) {
-            call.print_escaped(&format!("{node} -> ERROR: no response"))?;
-            continue;
-        }
+        let versions = match client.node_versions(Route::Broker(*id)).await {
+            Ok(versions) => versions,
+            Err(error) => {
+                failures.push(Failure::of(id.to_string(), &error));
+                call.print_escaped(&format!("{node} -> ERROR: no response"))?;
+                continue;
+            }
+        };
 
         let known = kr_wire::api::rows().iter().filter(|api| api.broker);
         let mut lines: BTreeMap<i16, String> =
             known.map(|api| (api.key, format!("\t{}({}): UNSUPPORTED", api.name, api.key))).collect_map();
-        lines.extend(
-            ranges.iter().filter(|range| range.node == id.0).map(|range| (range.key, range_line(range))),
-        );
+        lines.extend(versions.ranges().map(|(key, min, max)| (key, range_line(key, min, max))));
         let lines: Vec<String> = lines.into_values().collect();
         call.print(&format!("{node} -> (\n{}\n)", lines.join(",\n")))?;
     }
-    Ok(())
+    let reported = call.report(&failures);
+    if failures.len() == nodes.len() { reported } else { Ok(()) }
 }
 
-fn range_line(ApiRange { key, name, min, max, .. }: &ApiRange) -> String {
+fn range_line(key: i16, min: i16, max: i16) -> String {
     let versions = if min == max { min.to_string() } else { format!("{min} to {max}") };
-    match name {
-        Some(name) => format!("\t{name}({key}): {versions} [usable: {max}]"),
+    match kr_wire::api::row(key) {
+        Some(api) => format!("\t{}({key}): {versions} [usable: {max}]", api.name),
         None => format!("\tUNKNOWN({key}): {versions}"),
     }
 }

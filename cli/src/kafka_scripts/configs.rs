@@ -22,6 +22,8 @@ pub(super) const KINDS: [&str; 8] =
 const READ_ONLY: [(&str, &str); 3] =
     [("ip", "quota set"), ("client-metrics", "client-metrics set"), ("broker-logger", "broker logger set")];
 
+const ENTITIES_AT_ONCE: usize = 1_000;
+
 /// Runs `kafka-configs`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     let options = &mut call.options;
@@ -118,38 +120,34 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
         (EntityName::All, _) => return Err(call.options.missing("--entity-name").into()),
     };
 
-    for name in names {
-        let Entity(target) = format!("{kind}/{name}").parse().map_err(CliError::usage)?;
-        let mut entries = entries(call, &target).await?;
-        entries.retain(|entry| shows_all || entry.source == target.own_source());
-        entries.sort_by(|a, b| a.name.cmp(&b.name));
-
-        call.print_escaped(&match target {
-            ConfigTarget::BrokerDefault => "Default configs for brokers in the cluster are:".to_owned(),
-            _ => format!(
-                "{} configs for {} {name} are:",
-                if shows_all { "All" } else { "Dynamic" },
-                singular(kind)
-            ),
-        })?;
-        for ConfigEntry { name, value, is_sensitive, synonyms, .. } in entries {
-            let value = value.as_deref().unwrap_or("null");
-            let synonyms: Vec<_> = synonyms.iter().map(synonym).collect();
-            call.print_escaped(&format!(
-                "  {name}={value} sensitive={is_sensitive} synonyms={{{}}}",
-                synonyms.join(", ")
-            ))?;
+    let target = |name: &String| format!("{kind}/{name}").parse().map(|Entity(target)| target);
+    let targets: Vec<ConfigTarget> =
+        names.iter().map(target).collect::<Result<_, _>>().map_err(CliError::usage)?;
+    let detail = ConfigDetail { synonyms: true, ..ConfigDetail::default() };
+    let client = call.context.client().await?;
+    // Each part is printed before the next is read, because the configs of all topics take much memory.
+    for (names, targets) in names.chunks(ENTITIES_AT_ONCE).zip(targets.chunks(ENTITIES_AT_ONCE)) {
+        for (name, (target, entries)) in names.iter().zip(client.describe_all_configs(targets, detail).await?)
+        {
+            let title = match target {
+                ConfigTarget::BrokerDefault => "Default configs for brokers in the cluster are:".to_owned(),
+                _ => format!(
+                    "{} configs for {} {name} are:",
+                    if shows_all { "All" } else { "Dynamic" },
+                    singular(kind)
+                ),
+            };
+            let shown = entries?.into_iter().filter(|entry| shows_all || entry.source == target.own_source());
+            call.print_all_escaped(std::iter::once(title).chain(shown.map(entry_line)))?;
         }
     }
     Ok(())
 }
 
-/// Asks the cluster directly, because `kr topic config get` does not show synonyms.
-async fn entries(call: &mut Call, target: &ConfigTarget) -> Result<Vec<ConfigEntry>, CliError> {
-    let detail = ConfigDetail { synonyms: true, ..ConfigDetail::default() };
-    let mut described =
-        call.context.client().await?.describe_all_configs(std::slice::from_ref(target), detail).await?;
-    Ok(described.pop().map(|(_, entries)| entries).transpose()?.unwrap_or_default())
+fn entry_line(ConfigEntry { name, value, is_sensitive, synonyms, .. }: ConfigEntry) -> String {
+    let value = value.as_deref().unwrap_or("null");
+    let synonyms = Vec::from_iter(synonyms.iter().map(synonym)).join(", ");
+    format!("  {name}={value} sensitive={is_sensitive} synonyms={{{synonyms}}}")
 }
 
 fn synonym(ConfigSynonym { name, value, source }: &ConfigSynonym) -> String {

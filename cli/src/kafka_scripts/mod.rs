@@ -125,7 +125,7 @@ impl Invocation<'_> {
         };
         let consent = Consent::take(&mut options, self.is_link);
         let mut call = Call { options, context, consent, is_link: self.is_link };
-        let outcome = match tokio::runtime::Builder::new_current_thread().enable_all().build() {
+        let outcome = match call.context.environment.new_runtime() {
             Ok(runtime) => {
                 let outcome = runtime.block_on(run(&mut call));
                 // Without this, a blocked read of standard input would keep the process alive.

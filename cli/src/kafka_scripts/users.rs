@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 use kr_devcluster::ClusterDir;
+use kr_ops::report::successes;
 use kr_text::java_number::java_number;
-use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};
 use super::storage::{ScramFields, edit_format};
@@ -53,31 +53,6 @@ impl ConfigEdits {
         }
         Ok(())
     }
-}
-
-#[derive(Deserialize)]
-struct ListedQuota {
-    entity: Vec<QuotaEntityPart>,
-    key: String,
-    value: f64,
-}
-
-#[derive(Deserialize)]
-struct QuotaEntityPart {
-    r#type: String,
-    name: Option<String>,
-}
-
-#[derive(Deserialize)]
-struct ListedUser {
-    name: String,
-    credentials: Vec<ListedCredential>,
-}
-
-#[derive(Deserialize)]
-struct ListedCredential {
-    mechanism: String,
-    iterations: i32,
 }
 
 /// Changes the quotas or the credentials of a `user` or a `client`.
@@ -156,34 +131,35 @@ pub(super) async fn describe(call: &mut Call, kind: &str, selected: &EntityName)
         "client" => "client-id",
         other => other,
     };
-    let mut quotas: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for ListedQuota { entity, key, value } in call.items(&["quota", "list"]).await? {
+    let client = call.context.client().await?;
+    let mut lines = BTreeMap::new();
+    for (entity, values) in client.list_quotas().await? {
         // Quotas for a combination of user and client have two parts, and are left out.
-        if let [QuotaEntityPart { r#type, name }] = &entity[..]
-            && r#type.starts_with(kind)
+        if let [(entity_type, name)] = Vec::from_iter(&entity.0)[..]
+            && entity_type.starts_with(kind)
             && selected.selects(name.as_deref())
         {
             let entity = name
                 .as_ref()
                 .map_or_else(|| format!("the default {label}"), |name| format!("{label} '{name}'"));
-            quotas.entry(entity).or_default().push(format!("{key}={}", java_number(value)));
+            let values =
+                Vec::from_iter(values.iter().map(|(key, value)| format!("{key}={}", java_number(*value))));
+            let line = format!("Quota configs for {entity} are {}", values.join(", "));
+            lines.insert(entity, line);
         }
     }
-    for (entity, values) in quotas {
-        call.print_escaped(&format!("Quota configs for {entity} are {}", values.join(", ")))?;
-    }
+    call.print_all_escaped(lines.into_values())?;
 
-    let users: Vec<ListedUser> =
-        if kind == "user" { call.items(&["user", "list"]).await? } else { Vec::new() };
-    for ListedUser { name, credentials } in users.iter().filter(|user| selected.selects(Some(&user.name))) {
-        let shown: Vec<String> = credentials
-            .iter()
-            .map(|each| format!("{}=iterations={}", each.mechanism, each.iterations))
-            .collect();
-        call.print_escaped(&format!(
-            "SCRAM credential configs for {label} '{name}' are {}",
-            shown.join(", ")
-        ))?;
+    let mut failures = Vec::new();
+    let users = if kind == "user" { client.describe_users(None).await? } else { Vec::new() };
+    for (name, credentials) in successes(users, &mut failures) {
+        if selected.selects(Some(&name)) {
+            let shown = credentials
+                .iter()
+                .map(|each| format!("{}=iterations={}", each.mechanism.name(), each.iterations));
+            let shown = Vec::from_iter(shown).join(", ");
+            call.print_escaped(&format!("SCRAM credential configs for {label} '{name}' are {shown}"))?;
+        }
     }
-    Ok(())
+    call.report(&failures)
 }

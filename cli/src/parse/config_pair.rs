@@ -20,7 +20,7 @@ fn is_pair(text: &str) -> bool {
 }
 
 /// Returns the line with each such option renamed. It builds the tree only if the line has one.
-pub(crate) fn renamed(args: &[OsString], tree: fn() -> Command) -> Vec<OsString> {
+pub(crate) fn renamed(args: &[OsString], tree: fn(&[String]) -> Command) -> Vec<OsString> {
     let words: Vec<String> = args.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let has_pair = |index: &usize| match words[*index].split_once('=') {
         Some((TYPED, value)) => is_pair(value),
@@ -30,7 +30,7 @@ pub(crate) fn renamed(args: &[OsString], tree: fn() -> Command) -> Vec<OsString>
 
     let mut args = args.to_vec();
     if (1..options_end).any(|index| has_pair(&index)) {
-        let root = tree();
+        let root = tree(&words[1..]);
         let line = SplitLine::of(&root, &words[1..]);
         let start = if is_taken_by(line.command) { words.len() - line.rest.len() } else { options_end };
         for index in (start..options_end).filter(has_pair) {

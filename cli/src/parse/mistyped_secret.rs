@@ -19,7 +19,7 @@ pub(crate) fn surplus_password(error: &clap::Error, words: &[String]) -> Option<
         return None;
     }
 
-    let command = SplitLine::of(&tree::full(), words).path.join(" ");
+    let command = SplitLine::of(&tree::for_line(words), words).path.join(" ");
     let (_, hint) = PASSWORD_COMMANDS.iter().find(|(known, _)| *known == command)?;
     Some(format!("error: unexpected argument '{HIDDEN}' found\nhint: {hint}\n"))
 }

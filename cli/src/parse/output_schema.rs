@@ -28,7 +28,7 @@ pub(crate) fn print_schema_if_requested(args: &[OsString], io: &mut Io) -> Optio
 
 /// Returns the subcommands on the command line, as typed after `kr`.
 fn typed_subcommands(args: &[OsString]) -> String {
-    let matches = tree::full().ignore_errors(true).try_get_matches_from(args);
+    let matches = tree::for_line(&crate::typed_words(args)).ignore_errors(true).try_get_matches_from(args);
     matches.map(|matches| innermost(&matches).0).unwrap_or_default()
 }
 

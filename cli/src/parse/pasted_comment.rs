@@ -24,7 +24,7 @@ pub(crate) fn refuse(words: &[String]) -> Result<(), CliError> {
         return Ok(());
     }
 
-    let root = tree::full();
+    let root = tree::for_line(words);
     let line = SplitLine::of(&root, words);
     let escaped = line.rest.iter().position(|word| word == "--").map(|index| index + 1);
     let is_about_topics =

@@ -94,7 +94,7 @@ fn find_dash(args: &[OsString]) -> Result<Option<TypedDash>, CliError> {
         return Ok(None);
     }
 
-    let root = tree::full();
+    let root = tree::for_line(&words[1..]);
     let line = SplitLine::of(&root, &words[1..]);
     let start = words.len() - line.rest.len();
     let operands = line.operands(&root);

@@ -131,6 +131,8 @@ struct Line<'a> {
     command: &'a Command,
     /// Indexes of the operands before `--`.
     operands: Vec<usize>,
+    /// True if the line has `--regex`.
+    has_patterns: bool,
 }
 
 /// Value at the end of a word.
@@ -143,14 +145,14 @@ struct Value<'a> {
 
 /// Checks a command line.
 pub(crate) fn refuse(args: &[OsString]) -> Result<(), CliError> {
-    let words = &crate::typed_words(&config_pair::renamed(args, tree::full))[..];
+    let words = &crate::typed_words(&config_pair::renamed(args, tree::for_line))[..];
     let options_end = words.iter().position(|word| word == "--").unwrap_or(words.len());
     // Building the tree takes long.
     if !words[..options_end].windows(2).any(|pair| may_be_stray(&pair[0], &pair[1..])) {
         return Ok(());
     }
 
-    let root = tree::full();
+    let root = tree::for_line(words);
     let split = SplitLine::of(&root, words);
     if needs_verb(split.command) {
         return Ok(());
@@ -159,7 +161,8 @@ pub(crate) fn refuse(args: &[OsString]) -> Result<(), CliError> {
     let start = words.len() - split.rest.len();
     let operands = split.operands(&root).into_iter().map(|index| start + index);
     let operands = operands.filter(|index| *index < options_end && !words[*index].starts_with('-')).collect();
-    let line = Line { words, root: &root, command: split.command, operands };
+    let has_patterns = words.iter().any(|word| word == "--regex");
+    let line = Line { words, root: &root, command: split.command, operands, has_patterns };
     for &index in &line.operands {
         line.check_id_of_mistake(index)?;
         line.check_rest_of_value(index)?;
@@ -223,7 +226,9 @@ impl Line<'_> {
         let follows_names =
             self.operands.iter().any(|&earlier| earlier < index && !self.words[earlier].contains('='));
 
-        let adjacent = (index..).take_while(|next| self.operands.contains(next)).take(CONTINUATION_WORDS_MAX);
+        let adjacent = (index..)
+            .take_while(|next| self.operands.binary_search(next).is_ok())
+            .take(CONTINUATION_WORDS_MAX);
         for count in (1..=adjacent.count()).rev() {
             let Some(joined) = value.kind.join(value.text, &self.words[index..index + count]) else {
                 continue;
@@ -297,8 +302,7 @@ impl Line<'_> {
                 names => is_topics(names),
             },
         );
-        let has_patterns = self.words.iter().any(|word| word == "--regex");
-        takes_topics && !has_patterns && option_in(self.command, "--dry-run").is_some()
+        takes_topics && !self.has_patterns && option_in(self.command, "--dry-run").is_some()
     }
 
     /// Returns true if the operands of the command may be `KEY=VALUE`.

@@ -4,21 +4,16 @@
 use std::ffi::OsString;
 
 use clap::error::ErrorKind;
-use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches, Subcommand as _};
+use clap::{Arg, ArgMatches, Args as _, Command, CommandFactory, FromArgMatches};
 
-use crate::args::GlobalArgs;
 use crate::commands::connect::ConnectCommand;
-use crate::commands::{self, Cli, dev};
+use crate::commands::{self, BUILDERS, Cli, Heading, Unbuilt, dev};
 use crate::output::options::{ExtraFormat, ViewArgs};
 use crate::output::{condition, schemas, watch_option};
 use crate::parse::config_pair;
 use crate::process::discard::discard;
 use crate::syntax::split_line::{SplitLine, needs_verb};
 use crate::syntax::vocabulary;
-
-/// Options that print the version. Prompts and scripts use them often, so they are handled without building the command
-/// tree.
-const VERSION: [&str; 2] = ["--version", "-V"];
 
 /// Command line as values and as clap has matched it.
 pub type Parsed = Result<(Cli, ArgMatches), clap::Error>;
@@ -27,70 +22,20 @@ pub type Parsed = Result<(Cli, ArgMatches), clap::Error>;
 ///
 /// Returns clap's errors, which include requests for help and the version.
 pub fn parse(words: &[OsString]) -> Parsed {
-    let words = &config_pair::renamed(words, full)[..];
-
-    // Building all commands would take a fifth of the time that a dev cluster needs to start. Errors and help need them.
-    if let Some(Ok(parsed)) =
-        only_named_command(words).map(|root| parse_exactly(&mut for_line(root, words), words))
-    {
-        return Ok(parsed);
-    }
-    let mut tree = match words {
-        [_, word] if VERSION.iter().any(|name| word == name) => {
-            Command::new("kr").version(env!("CARGO_PKG_VERSION"))
-        }
-        _ => for_line(Cli::command(), words),
-    };
+    let words = &config_pair::renamed(words, for_line)[..];
+    let mut tree = for_line(&crate::typed_words(words));
     let parsed = parse_with(&mut tree, words);
     discard(tree);
     parsed
 }
 
-/// Returns a root with one command, if the line begins with a common one.
-fn only_named_command(words: &[OsString]) -> Option<Command> {
-    type Augment = fn(Command) -> Command;
-    const COMMON: [(&str, Augment); 21] = [
-        ("acl", commands::acl::AclCommand::augment_subcommands),
-        ("apply", commands::apply::ApplyArgs::augment_args),
-        ("broker", commands::broker::BrokerCommand::augment_subcommands),
-        ("cluster", commands::cluster::ClusterCommand::augment_subcommands),
-        ("consume", commands::consume::ConsumeArgs::augment_args),
-        ("context", commands::context::ContextCommand::augment_subcommands),
-        ("copy", commands::copy::CopyArgs::augment_args),
-        ("dev", dev::DevCommand::augment_subcommands),
-        ("doctor", commands::doctor::DoctorArgs::augment_args),
-        ("export", commands::export::ExportArgs::augment_args),
-        ("group", commands::group::GroupCommand::augment_subcommands),
-        ("migrate", commands::migrate::MigrateCommand::augment_subcommands),
-        ("offset", commands::OffsetCommand::augment_subcommands),
-        ("partition", commands::partition::PartitionCommand::augment_subcommands),
-        ("produce", commands::produce::ProduceArgs::augment_args),
-        ("pulse", commands::pulse::PulseArgs::augment_args),
-        ("quota", commands::quota::QuotaCommand::augment_subcommands),
-        ("reassign", commands::reassign::ReassignCommand::augment_subcommands),
-        ("schema", commands::schema::SchemaCommand::augment_subcommands),
-        ("topic", commands::TopicOrRecordsCommand::augment_subcommands),
-        ("wait", commands::wait::WaitArgs::augment_args),
-    ];
-    let first = words.get(1)?;
-    let (name, augment) = COMMON.into_iter().find(|(name, _)| first == name)?;
-    let mut command = augment(Command::new(name));
-    if command.has_subcommands() {
-        let verb = std::mem::take(command.find_subcommand_mut(words.get(2)?)?);
-        discard(command);
-        command = Command::new(name).subcommand(verb);
-    }
-    Some(GlobalArgs::augment_args(Command::new("kr")).subcommand(command))
-}
-
 fn parse_exactly(tree: &mut Command, words: &[OsString]) -> Parsed {
     let matches = tree.try_get_matches_from_mut(words)?;
-    let mut cli = Cli::from_arg_matches(&matches).map_err(|error| error.format(tree))?;
+    let mut cli = <Cli>::from_arg_matches(&matches).map_err(|error| error.format(tree))?;
 
     // Clap does not report which alias was typed.
     if let commands::Command::Connect(ConnectCommand::Apply(args)) = &mut cli.command {
-        let typed: Vec<String> = words[1..].iter().map(|word| word.to_string_lossy().into_owned()).collect();
-        args.is_create = SplitLine::of(tree, &typed).typed_name == "create";
+        args.is_create = SplitLine::of(tree, &crate::typed_words(words)).typed_name == "create";
     }
     Ok((cli, matches))
 }
@@ -129,27 +74,42 @@ fn with_list(root: &Command, words: &[OsString]) -> Option<Vec<OsString>> {
     })
 }
 
-/// Returns the tree for one command line. To save time, only the commands that the line names get the common options.
-fn for_line(root: Command, words: &[OsString]) -> Command {
+/// Returns the part of the tree that is needed to parse, explain or complete a line. `words` follow the program's name.
+///
+/// If the line has a command, the tree has only that one. Otherwise it has the names and descriptions of all.
+pub fn for_line(words: &[String]) -> Command {
     let is_named = |command: &Command| {
         let mut names = std::iter::once(command.get_name()).chain(command.get_all_aliases());
         names.any(|name| words.iter().any(|word| word == name))
     };
+    let root = Cli::<Unbuilt>::command();
+    let headings = Cli::<Heading>::command();
+    let first = SplitLine::of(&headings, words).path.into_iter().next();
+
     let globals = global_options(&root);
-    root.mut_subcommands(|inner| {
-        if !is_named(&inner) {
-            return inner;
+    let commands = headings.get_subcommands().zip(BUILDERS).filter_map(|(heading, builder)| {
+        // After a wrong option, clap looks for it in the commands that follow.
+        let is_needed = first.as_ref().map_or_else(|| is_named(heading), |name| name == heading.get_name());
+        if !is_needed {
+            return first.is_none().then(|| heading.clone());
         }
-        let mut path = vec![inner.get_name().to_owned()];
-        finish(inner, &mut path, &globals)
-    })
+        let command = build(*builder).display_order(heading.get_display_order());
+        Some(finish(command, &mut vec![heading.get_name().to_owned()], &globals, &is_named))
+    });
+    let root = root.subcommands(commands);
+    discard(headings);
+    root
+}
+
+fn build(builder: fn(Command) -> Command) -> Command {
+    builder(Command::default()).get_subcommands_mut().next().map(std::mem::take).unwrap_or_default()
 }
 
 /// Returns the tree with all commands and their common options.
 pub fn full() -> Command {
-    let root = Cli::command();
+    let root = BUILDERS.iter().fold(Cli::<Unbuilt>::command(), |root, builder| builder(root));
     let globals = global_options(&root);
-    finish(root, &mut Vec::new(), &globals)
+    finish(root, &mut Vec::new(), &globals, &|_| true)
 }
 
 fn global_options(root: &Command) -> Vec<Arg> {
@@ -198,16 +158,25 @@ pub fn leaves(root: &Command) -> Vec<Leaf<'_>> {
     found
 }
 
-/// Adds what commands have in common: output options, `--watch` and the spellings of `delete`.
-fn finish(command: Command, path: &mut Vec<String>, globals: &[Arg]) -> Command {
-    let command = command.mut_subcommands(|inner| {
+/// Adds what commands have in common: output options, `--watch` and the spellings of `delete`. Skips the verbs that are not
+/// needed.
+fn finish(
+    command: Command,
+    path: &mut Vec<String>,
+    globals: &[Arg],
+    is_needed: &dyn Fn(&Command) -> bool,
+) -> Command {
+    let command = vocabulary::accept_spellings_of_delete(command).mut_subcommands(|inner| {
+        if !is_needed(&inner) {
+            return inner;
+        }
         path.push(inner.get_name().to_owned());
-        let finished = finish(inner, path, globals);
+        let finished = finish(inner, path, globals, is_needed);
         path.pop();
         finished
     });
     let command = if needs_verb(&command) { command } else { with_output_options(command, path) };
-    vocabulary::accept_spellings_of_delete(hide_unused_options(command, &path.join(" "), globals))
+    hide_unused_options(command, &path.join(" "), globals)
 }
 
 /// Adds the output options if the command prints items, and `--where` and `--watch` if it supports them.
@@ -292,9 +261,29 @@ mod tests {
             let words: Vec<OsString> = ["kr"].into_iter().chain(line.split(' ')).map(Into::into).collect();
             let (cli, matches) = parse(&words).unwrap_or_else(|error| panic!("{line}: {error}"));
             let whole = full().try_get_matches_from(&words).expect("the command line is valid");
-            assert_eq!(format!("{cli:?}"), format!("{:?}", Cli::from_arg_matches(&whole).unwrap()), "{line}");
+            assert_eq!(
+                format!("{cli:?}"),
+                format!("{:?}", <Cli>::from_arg_matches(&whole).unwrap()),
+                "{line}"
+            );
             assert_eq!(matches.subcommand_name(), whole.subcommand_name());
         }
+    }
+
+    #[test]
+    fn line_builds_only_its_own_command() {
+        let tree = |line: &str| for_line(&Vec::from_iter(line.split(' ').map(str::to_owned)));
+        let root = tree("-c dev topics rm group");
+        assert_eq!(Vec::from_iter(root.get_subcommands().map(Command::get_name)), ["topic"]);
+        let has_output = |verb: &str| {
+            let verb = root.find_subcommand("topic").unwrap().find_subcommand(verb).unwrap();
+            verb.get_arguments().any(|arg| arg.get_id() == "output")
+        };
+        assert!(has_output("delete") && !has_output("list"));
+
+        let root = tree("top");
+        assert_eq!(root.get_subcommands().count(), full().get_subcommands().count());
+        assert!(root.get_subcommands().all(|heading| heading.get_arguments().next().is_none()));
     }
 
     #[test]

@@ -103,7 +103,7 @@ async fn run_once(
     stdin: &mut ReplayableInput,
     context: &mut Context,
 ) -> Result<RunResult, CliError> {
-    let cli = Cli::from_arg_matches(matches)
+    let cli = <Cli>::from_arg_matches(matches)
         .map_err(|error| CliError::internal("cannot read the command line again").caused_by(error))?;
 
     let captured_stdout = CapturedOutput::default();

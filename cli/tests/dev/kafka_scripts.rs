@@ -156,6 +156,16 @@ fn console_clients_create_the_topic_and_keep_keys() {
 }
 
 #[test]
+fn console_producer_writes_each_line_as_it_is() {
+    let scripts = Scripts::start("--topic t:1");
+    let lines = "\u{feff}a\r\n\n{\n}\n \nb\rc\nlast";
+    assert!(
+        scripts.run("kafka-console-producer --bootstrap-server BROKER --topic t", lines).status.success()
+    );
+    assert_eq!(scripts.done("kr consume t -f %v|"), "\u{feff}a||{|}| |b\rc|last|");
+}
+
+#[test]
 fn users_come_from_the_format_of_the_storage_and_from_kafka_configs() {
     let scripts = Scripts { user: User::new(), bootstrap: String::new() };
     let id = scripts.done("kafka-storage random-uuid");

@@ -101,14 +101,15 @@ fn runtime() -> io::Result<Runtime> {
 
 /// Returns the steps of a command, or `None` if it has failed.
 #[expect(clippy::print_stderr, reason = "the output of a failed test shows which step is new")]
-fn steps(line: &str, brokers: &[&str]) -> Option<usize> {
-    let mut line = format!("kr {line} -b {}", brokers[0]);
+fn steps(command: &str, brokers: &[&str]) -> Option<usize> {
+    let mut line = format!("kr -b {}", brokers[0]);
     for broker in brokers {
         let port = TcpListener::bind("127.0.0.1:0").unwrap();
         port.set_nonblocking(true).unwrap();
         line.push_str(&format!(" --address-map {broker}={}", port.local_addr().unwrap()));
         PORTS.with_borrow_mut(|ports| ports.push((port, (*broker).to_owned())));
     }
+    let line = format!("{line} {command}");
     let (stdout, stderr) = (Box::new(io::sink()), Box::new(io::sink()));
     let io = Io {
         stdout,
@@ -162,4 +163,27 @@ fn search_for_unused_topics_takes_no_more_steps_for_many_topics() {
     let names: Vec<String> = (0..1_500).map(|number| format!("t{number}")).collect();
     user.done(&words(&format!("topic create -p 1 {}", names.join(" "))));
     assert_eq!(fewest(), for_one);
+}
+
+#[test]
+fn kafkas_scripts_take_no_more_steps_for_many_topics_and_groups() {
+    const SCRIPTS: [&str; 5] = [
+        "kafka-topics --describe",
+        "kafka-topics --describe --under-min-isr-partitions",
+        "kafka-configs --describe --entity-type topics",
+        "kafka-consumer-groups --describe --all-groups --verbose",
+        "kafka-consumer-groups --describe --all-groups --state",
+    ];
+    let user = User::new();
+    let up = user.item(&words("dev up -d -n 1 --ephemeral --port 0 --topic orders:1"));
+    let brokers = [up["bootstrap_servers"].as_str().unwrap()];
+    user.done(&words("group create billing -t orders --to earliest"));
+    let fewest = |script| (0..3).filter_map(|_| steps(script, &brokers)).min().unwrap();
+
+    let for_one = SCRIPTS.map(fewest);
+    user.done(&words("topic create -p 1 a b c d e"));
+    for name in ["a", "b", "c", "d", "e"] {
+        user.done(&["group", "create", name, "-t", name, "--to", "earliest"]);
+    }
+    assert_eq!(SCRIPTS.map(fewest), for_one);
 }

@@ -131,7 +131,7 @@ impl Shop {
 
         let file =
             |name: &str, content: String| std::fs::write(shop.0.home.path().join(name), content).unwrap();
-        file("offsets.csv", shop.done("offset export billing"));
+        file("offsets.csv", shop.done("offset export billing -o csv"));
         file("topics.yaml", TOPICS.map(|topic| format!("- {{name: {topic}, partitions: 2}}\n")).concat());
         shop
     }

@@ -94,6 +94,8 @@ pub struct Deliveries {
     is_transactional: bool,
     has_failures: bool,
     has_rejections: bool,
+    /// Topic of the last acknowledged record, as the keys of `written` have it.
+    last_topic: Option<Arc<str>>,
     /// Acknowledged records by partition.
     pub written: BTreeMap<TopicPartition, Acknowledged>,
     /// All records that are not in their topics.
@@ -232,6 +234,9 @@ impl Deliveries {
     }
 
     fn add_acknowledged(&mut self, topic: Arc<str>, ack: Ack) {
+        // Keys that share their name are compared faster.
+        let topic = self.last_topic.take().filter(|last| *last == topic).unwrap_or(topic);
+        let topic = Arc::clone(self.last_topic.insert(topic));
         let written = self.written.entry(TopicPartition::new(topic, ack.partition)).or_default();
         written.records += 1;
         written.first_offset = written.first_offset.or(ack.offset);

@@ -27,7 +27,7 @@ const INPUT_PER_BYTE: usize = 6;
 const REQUEST_MAX_BYTES: usize = 100 << 20;
 
 /// Size of the records that are passed to the producer together.
-const RESERVED_BYTES: usize = 64 * 1024;
+const RESERVED_BYTES: usize = 256 * 1024;
 
 /// Reason why the rest of the input is not sent.
 #[derive(Debug, thiserror::Error)]

@@ -8,20 +8,19 @@ mod failed_file;
 mod json_values;
 mod origins;
 mod read_buffer;
+mod reader;
 mod splitter;
 mod unread;
 
-use std::cell::LazyCell;
 use std::collections::VecDeque;
 use std::fmt;
 use std::io::{self, Read};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::AtomicBool;
 
 use bytes::Bytes;
 use kr_client::NewRecord;
-use kr_text::file::decode_stream;
 use tokio::sync::mpsc;
 
 use crate::format::read::RecordReader;
@@ -29,7 +28,7 @@ use crate::json::LineNotes;
 use crate::recipe::Recipe;
 use crate::schemas::EncodeError;
 
-use splitter::Splitter;
+use reader::SourceReader;
 
 pub use failed_file::{FailedFile, SaveError};
 pub use json_values::JsonLayout;
@@ -39,7 +38,7 @@ pub use unread::Unread;
 /// Size of each read in bytes.
 const READ_BYTES: usize = 256 * 1024;
 
-/// Number of batches that are read ahead of the producer. A batch contains the records of one read.
+/// Number of batches that are read ahead of the producer. A batch contains the records of one read, or of many small files.
 const READ_AHEAD: usize = 4;
 
 /// Maximum length of the input of a record in bytes: the size up to which consumers decompress a batch. The end of a
@@ -107,7 +106,7 @@ impl InputRules {
         match &self.cut {
             Cut::File => false,
             Cut::Format(reader) => reader.is_text(),
-            Cut::Delimiter(_) => !self.recipe.is_binary,
+            Cut::Delimiter(_) => !self.recipe.is_binary && !self.recipe.reads_like_kafka,
         }
     }
 }
@@ -195,7 +194,9 @@ enum InputEvent {
 
 /// Records of all sources. Reading stops if it is dropped.
 pub struct Inputs {
-    events: mpsc::Receiver<InputEvent>,
+    receiver: mpsc::Receiver<Vec<InputEvent>>,
+    /// Events that have arrived, and have not moved the positions yet.
+    events: VecDeque<InputEvent>,
     /// Records that were received and not taken yet.
     batch: VecDeque<Input>,
     /// First position that was not received, for each source that has not ended.
@@ -208,23 +209,20 @@ pub struct Inputs {
 impl Inputs {
     /// Starts reading.
     pub fn read(sources: Vec<Source>, rules: InputRules, limit: LengthLimit) -> Self {
-        let (sender, events) = mpsc::channel(READ_AHEAD);
+        let (sender, receiver) = mpsc::channel(READ_AHEAD);
         let start = |source: &Source| Origin { unit: rules.cut.unit(), number: 1, file: source.name() };
         let positions = sources.iter().map(start).collect();
         let has_stopped_sending = Arc::<AtomicBool>::default();
         let flag = Arc::clone(&has_stopped_sending);
-        std::thread::spawn(move || {
-            let reader =
-                SourceReader { rules, limit: LazyCell::new(limit), sender, has_stopped_sending: flag };
-            for source in sources {
-                let name = source.name().as_deref().unwrap_or("standard input").to_owned();
-                let end = reader.read(source).map_err(|source| Unreadable { name, source });
-                if !reader.send(InputEvent::End(end)) {
-                    return;
-                }
-            }
-        });
-        Self { events, batch: VecDeque::new(), positions, unreadable_at: None, has_stopped_sending }
+        std::thread::spawn(move || SourceReader::read_all(sources, &rules, limit, sender, flag));
+        Self {
+            receiver,
+            events: VecDeque::new(),
+            batch: VecDeque::new(),
+            positions,
+            unreadable_at: None,
+            has_stopped_sending,
+        }
     }
 
     /// Waits for more records. Returns false at the end of the input.
@@ -233,6 +231,7 @@ impl Inputs {
             match event {
                 InputEvent::Records(batch) => {
                     self.batch = batch.into();
+                    self.add_arrived_records();
                     return Ok(true);
                 }
                 InputEvent::End(end) => end?,
@@ -241,6 +240,18 @@ impl Inputs {
             }
         }
         Ok(false)
+    }
+
+    /// Extends the batch by the records of the files that were read together with it.
+    fn add_arrived_records(&mut self) {
+        let is_plain =
+            |event: &mut InputEvent| matches!(event, InputEvent::Records(_) | InputEvent::End(Ok(())));
+        while let Some(event) = self.events.pop_front_if(is_plain) {
+            self.move_position(&event);
+            if let InputEvent::Records(batch) = event {
+                self.batch.extend(batch);
+            }
+        }
     }
 
     /// Reads all input, and returns its first part that is no record.
@@ -274,13 +285,21 @@ impl Inputs {
 
     /// Waits for the next event, and updates the positions. Returns `None` after the last source.
     async fn next_event(&mut self) -> Option<InputEvent> {
-        let position = self.positions.front_mut()?;
-        let event = self.events.recv().await.unwrap_or_else(|| {
+        let position = self.positions.front()?;
+        if self.events.is_empty() {
+            self.events = self.receiver.recv().await.unwrap_or_default().into();
+        }
+        let event = self.events.pop_front().unwrap_or_else(|| {
             let source = io::Error::other("the reading thread has ended");
             InputEvent::End(Err(Unreadable { name: position.to_string(), source }))
         });
+        self.move_position(&event);
+        Some(event)
+    }
 
-        match &event {
+    fn move_position(&mut self, event: &InputEvent) {
+        let Some(position) = self.positions.front_mut() else { return };
+        match event {
             InputEvent::Records(batch) => {
                 if let Some(Input { origin, .. }) = batch.last() {
                     position.unit = origin.unit;
@@ -294,72 +313,6 @@ impl Inputs {
                 self.unreadable_at = if end.is_err() { ended_at } else { None };
             }
         }
-        Some(event)
-    }
-}
-
-/// State of the reading thread.
-struct SourceReader {
-    rules: InputRules,
-    limit: LazyCell<usize, LengthLimit>,
-    sender: mpsc::Sender<InputEvent>,
-    has_stopped_sending: Arc<AtomicBool>,
-}
-
-impl SourceReader {
-    /// Returns false if nobody receives the event.
-    fn send(&self, event: InputEvent) -> bool {
-        self.sender.blocking_send(event).is_ok()
-    }
-
-    /// Splits a source into records and sends them in batches, until the source ends or the receiver is closed.
-    fn read(&self, source: Source) -> io::Result<()> {
-        let mut recipe = self.rules.recipe.clone();
-        let file = source.name();
-        let mut reader: Box<dyn Read> = match source {
-            Source::Stdin(reader) => reader,
-            Source::File(path) => {
-                if let Some(part) = recipe.file_key {
-                    recipe.key = part.of(&path);
-                }
-                Box::new(kr_text::file::open(&path)?)
-            }
-        };
-        if self.rules.is_text() {
-            reader = decode_stream(reader)?;
-        }
-
-        let mut splitter = Splitter::new(&self.rules, recipe, &self.limit, file);
-        let mut last_count = 0;
-        while !self.sender.is_closed() {
-            let is_all = splitter.fill(&mut *reader)?;
-            splitter.copy_names();
-            // Records that will not be produced are only counted and saved, so they need no parsing.
-            if self.has_stopped_sending.load(Ordering::Relaxed)
-                && let Some(unparsed) = splitter.unparsed()
-            {
-                self.send(unparsed);
-            }
-
-            // Batches have similar sizes, so this usually avoids a reallocation.
-            let mut batch = Vec::with_capacity(last_count + last_count / 8);
-            batch.extend(std::iter::from_fn(|| splitter.next(is_all)));
-            last_count = batch.len();
-            if !batch.is_empty() {
-                self.send(InputEvent::Records(batch));
-            }
-
-            // After a record whose end is unknown, no further one can be found. Reading continues only to save the rest.
-            let has_unsplit_rest = splitter.is_lost() && !matches!(self.rules.cut, Cut::File);
-            if has_unsplit_rest {
-                self.send(InputEvent::Unsplit(splitter.unsplit()));
-            }
-            let must_save_rest = has_unsplit_rest && self.rules.keeps_raw;
-            if is_all || (splitter.is_lost() && !must_save_rest) {
-                break;
-            }
-        }
-        Ok(())
     }
 }
 

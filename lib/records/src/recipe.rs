@@ -80,6 +80,8 @@ pub struct Recipe {
     pub json_layout: JsonLayout,
     /// True if the input is written unchanged.
     pub is_binary: bool,
+    /// True to read lines as Kafka's console producer does: each is a record, and loses only the CR at its end.
+    pub reads_like_kafka: bool,
     /// True if an empty line or file is not a record.
     pub skips_empty: bool,
 }
@@ -93,7 +95,7 @@ impl Recipe {
 
     /// Returns true for a blank line that cannot be a record. Without -K, -J, --key-field and a schema, it is an empty value.
     pub fn skips(&self, line: &[u8]) -> bool {
-        if !line.trim_ascii().is_empty() {
+        if self.reads_like_kafka || !line.trim_ascii().is_empty() {
             return false;
         }
         if self.is_json || self.key_field.is_some() || (self.skips_empty && line.is_empty()) {
@@ -107,7 +109,10 @@ impl Recipe {
     }
 
     /// Converts a line or another piece of input to a record, with the notes of a JSON line.
-    pub fn record(&self, line: Bytes) -> Result<(NewRecord, LineNotes), String> {
+    pub fn record(&self, mut line: Bytes) -> Result<(NewRecord, LineNotes), String> {
+        if self.reads_like_kafka && line.ends_with(b"\r") {
+            line.truncate(line.len() - 1);
+        }
         if self.is_json {
             let (record, notes) = json::read(&line, self.topic.as_ref())?;
             return self.finish(record, notes);

@@ -27,7 +27,11 @@ published!(ClusterIdRow, "cluster id");
 
 /// Runs `kr cluster id`.
 pub async fn run(context: &mut Context) -> Result<Exit, CliError> {
-    let cluster_id = context.client().await?.view().cluster_id.clone();
-    let cluster_id = cluster_id.ok_or_else(|| CliError::failed("the cluster did not report its id"))?;
+    let cluster_id = of(&context.client().await?)?;
     context.show(&Report::of(vec![ClusterIdRow { cluster_id }]))
+}
+
+/// Returns the id of a cluster.
+pub(crate) fn of(client: &Client) -> Result<String, CliError> {
+    client.view().cluster_id.clone().ok_or_else(|| CliError::failed("the cluster did not report its id"))
 }

@@ -2,7 +2,7 @@
 
 mod api_versions;
 mod balance;
-mod id;
+pub(crate) mod id;
 mod info;
 
 use crate::commands::prelude::*;

@@ -73,7 +73,7 @@ const STATES: [&str; 9] = [
 const TYPES: [&str; 4] = ["Classic", "Consumer", "Share", "Streams"];
 
 /// Parses a state. Unknown states are rejected, because the empty result would be misleading.
-fn state(text: &str) -> Result<String, String> {
+pub(crate) fn state(text: &str) -> Result<String, String> {
     one_of(&STATES, text)
 }
 
@@ -82,16 +82,54 @@ fn group_type(text: &str) -> Result<String, String> {
     one_of(&TYPES, text)
 }
 
+/// Result of [`ListArgs::find`].
+pub(crate) struct FoundGroups {
+    pub(crate) groups: Vec<GroupListing>,
+    pub(crate) failures: Vec<Failure>,
+    /// True if the cluster certainly has no group with such a name.
+    is_unmatched: bool,
+}
+
 impl ListArgs {
     /// Applies the filters that need only the list; groups with unknown state pass.
-    fn may_match(&self, row: &GroupRow, pattern: &Pattern) -> bool {
+    fn may_match(&self, group: &GroupListing, pattern: &Pattern) -> bool {
         let is_in = |wanted: &[String], value: &str| {
             wanted.is_empty() || wanted.iter().any(|wanted| wanted.eq_ignore_ascii_case(value))
         };
-        pattern.matches(&row.group)
-            && row.state.as_ref().is_none_or(|state| is_in(&self.state, state))
-            && is_in(&self.types, row.group_type.as_deref().unwrap_or_default())
-            && self.protocol.as_ref().is_none_or(|wanted| wanted.eq_ignore_ascii_case(&row.protocol_type))
+        pattern.matches(&group.id)
+            && group.state.as_ref().is_none_or(|state| is_in(&self.state, state))
+            && is_in(&self.types, group.group_type.as_deref().unwrap_or_default())
+            && self.protocol.as_ref().is_none_or(|wanted| wanted.eq_ignore_ascii_case(&group.protocol_type))
+    }
+
+    /// Returns the arguments that select the groups in these states and of these types. An empty list selects all.
+    pub(crate) fn with_states_and_types(state: Vec<String>, types: Vec<String>) -> Self {
+        Self { state, types, ..Self::default() }
+    }
+
+    /// Lists the groups that the pattern and the options for state, type and protocol select.
+    pub(crate) async fn find(
+        &self,
+        client: &Client,
+        pattern: &Pattern,
+        needs_states: bool,
+    ) -> Result<FoundGroups, CliError> {
+        let (listed, leaderless) = tokio::join!(pattern.list_candidates(client), leaderless(client));
+        let (mut groups, failed) = listed?;
+        let is_complete = failed.is_empty() && leaderless.is_none();
+        let is_unmatched = is_complete && !groups.iter().any(|group| pattern.matches(&group.id));
+
+        groups.retain(|group| self.may_match(group, pattern));
+        let mut failures: Vec<Failure> =
+            failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)).collect();
+        if needs_states || !self.state.is_empty() {
+            learn_states(client, &mut groups, &mut failures).await;
+            groups.retain(|group| {
+                (group.state.is_some() || self.state.is_empty()) && self.may_match(group, pattern)
+            });
+        }
+        failures.extend(leaderless);
+        Ok(FoundGroups { groups, failures, is_unmatched })
     }
 }
 
@@ -163,19 +201,9 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
     };
     let topics = topic_patterns.names(&args.topics, context).await?;
     let client = context.client().await?;
-    let (listed, leaderless) = tokio::join!(pattern.list_candidates(&client), leaderless(&client));
-    let (groups, failed) = listed?;
-    let is_complete = failed.is_empty() && leaderless.is_none();
-    let is_unmatched = is_complete && !groups.iter().any(|group| pattern.matches(&group.id));
-
-    let mut rows: Vec<GroupRow> =
-        groups.into_iter().map(GroupRow::of).filter(|row| args.may_match(row, &pattern)).collect();
-    let mut failures: Vec<Failure> =
-        failed.iter().map(|(node, error)| Failure::of(format!("broker {node}"), error)).collect();
-    if !args.state.is_empty() || context.view.asks_for(&["state"]) {
-        learn_states(&client, &mut rows, &mut failures).await;
-        rows.retain(|row| (row.state.is_some() || args.state.is_empty()) && args.may_match(row, &pattern));
-    }
+    let FoundGroups { groups, mut failures, is_unmatched } =
+        args.find(&client, &pattern, context.view.asks_for(&["state"])).await?;
+    let mut rows: Vec<GroupRow> = groups.into_iter().map(GroupRow::of).collect();
     let asks_for_lag = context.view.asks_for(&["lag", "lag_at_least", "lag_unknown_in"]);
     if !topics.is_empty() || args.lagging.is_some() || asks_for_lag {
         rows = learn_lag(&client, rows, &topics, &mut failures).await?;
@@ -183,7 +211,6 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
             args.lagging.is_none_or(|least| row.total.as_ref().is_some_and(|total| total.may_reach(least)))
         });
     }
-    failures.extend(leaderless);
     let exit = context.show_list(Report { items: rows, failures, applied: None })?;
     if is_unmatched && let Some(name) = &args.pattern {
         context.note_unmatched("group", name, Matching::from_options(args.regex, args.prefix));
@@ -192,17 +219,17 @@ pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliErro
 }
 
 /// Describes the groups whose state is not in the list.
-async fn learn_states(client: &Client, rows: &mut [GroupRow], failures: &mut Vec<Failure>) {
+async fn learn_states(client: &Client, groups: &mut [GroupListing], failures: &mut Vec<Failure>) {
     let unknown: Vec<String> =
-        rows.iter().filter(|row| row.state.is_none()).map(|row| row.group.clone()).collect();
+        groups.iter().filter(|group| group.state.is_none()).map(|group| group.id.clone()).collect();
     if unknown.is_empty() {
         return;
     }
     let mut described = client.describe_groups(&unknown).await;
-    for row in rows.iter_mut().filter(|row| row.state.is_none()) {
-        match described.remove(&row.group) {
-            Some(Ok(group)) => row.state = Some(group.state),
-            Some(Err(error)) => failures.push(Failure::of(&row.group, &error)),
+    for group in groups.iter_mut().filter(|group| group.state.is_none()) {
+        match described.remove(&group.id) {
+            Some(Ok(description)) => group.state = Some(description.state),
+            Some(Err(error)) => failures.push(Failure::of(&group.id, &error)),
             None => {}
         }
     }

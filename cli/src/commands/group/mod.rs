@@ -10,14 +10,14 @@ mod describe;
 mod export;
 mod internal_topics;
 pub mod lag;
-mod list;
+pub(crate) mod list;
 mod member;
 mod offsets;
 pub(crate) mod offsets_file;
 mod peek;
 mod regex;
 mod reset;
-pub(super) mod select;
+pub(crate) mod select;
 mod topology;
 
 use crate::commands::prelude::*;

@@ -32,7 +32,8 @@ pub(super) struct HabitArgs {
 /// Applies the properties to the arguments.
 pub(super) fn apply(args: &mut ProduceArgs, context: &mut Context) -> Result<(), CliError> {
     let mut properties = ConsoleProperties::take_from(context, Role::Producer);
-    args.line_syntax = line_syntax(args, &mut properties)?;
+    let described = line_syntax(args, &mut properties)?;
+    args.line_syntax = args.line_syntax.take().or(described);
     let has_fields = args.json || args.format.is_some() || args.line_syntax.is_some();
     if !args.ignore.is_empty() && !has_fields {
         return Err(CliError::usage("--ignore needs -J or -f, because plain lines do not have these fields"));

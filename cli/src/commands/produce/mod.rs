@@ -178,6 +178,9 @@ pub struct ProduceArgs {
     /// Syntax that the properties describe.
     #[arg(skip)]
     line_syntax: Option<LineSyntax>,
+    /// True if Kafka's console producer runs the command.
+    #[arg(skip)]
+    reads_like_kafka: bool,
     /// Result of the options and the properties.
     #[arg(skip)]
     producer: ProducerOptions,
@@ -244,6 +247,12 @@ impl From<IgnoredArg> for Ignored {
 }
 
 impl ProduceArgs {
+    /// Reads the lines as Kafka's console producer does with this syntax.
+    pub(crate) fn read_like_kafka(&mut self, syntax: LineSyntax) {
+        self.line_syntax = Some(syntax);
+        self.reads_like_kafka = true;
+    }
+
     fn reads_stdin(&self) -> bool {
         self.files.is_empty() || self.files.iter().any(|file| file.as_os_str() == "-")
     }
@@ -360,6 +369,7 @@ impl ProduceArgs {
             encodes_values: self.encoding.encodes_values(),
             json_layout: self.json_layout(),
             is_binary: self.binary,
+            reads_like_kafka: self.reads_like_kafka,
             skips_empty: self.skip_empty,
         })
     }

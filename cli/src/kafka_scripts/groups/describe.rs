@@ -2,45 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::TopicPartition;
-use kr_wire::ids::PartitionId;
-use serde::Deserialize;
+use kr_client::admin::{Bounds, ClusterNode, GroupDescription, GroupMember, Positions, TopicPartition};
+use kr_maps::CollectMap;
+use kr_ops::report::successes;
 
 use super::output::{GROUP, HOST, MEMBER, PARTITION, STATE, ScriptTable, TOPIC, aborted, cell};
 use super::selection::selected_groups;
-use crate::kafka_scripts::call::{Call, ScriptError, joined, words};
+use crate::kafka_scripts::call::{Call, ScriptError, joined};
 use crate::kafka_scripts::cluster::active_brokers;
-
-/// Item of `kr group describe`.
-#[derive(Deserialize)]
-struct DescribedGroup {
-    group: String,
-    state: String,
-    assignor: Option<String>,
-    coordinator: Option<i32>,
-    members: Vec<DescribedMember>,
-    offsets: Vec<DescribedOffset>,
-}
-
-#[derive(Deserialize)]
-struct DescribedMember {
-    member_id: String,
-    host: String,
-    client_id: String,
-    partitions: Vec<String>,
-}
-
-/// Partition that a group reads or has read.
-#[derive(Deserialize)]
-struct DescribedOffset {
-    topic: String,
-    partition: i32,
-    committed: Option<i64>,
-    end: Option<i64>,
-    member_id: Option<String>,
-    host: Option<String>,
-    client_id: Option<String>,
-}
 
 /// Runs `--describe`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
@@ -55,76 +24,93 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         return Ok(());
     }
 
-    let line = [&["group", "describe", "--"], &words(&names)[..]].concat();
-    let groups = match call.items::<DescribedGroup>(&line).await {
-        Err(ScriptError::Reported(message)) => return Err(aborted(call, message)),
-        outcome => outcome?,
+    let client = call.context.client().await?;
+    let (described, consumed) = client.describe_consumers(&names).await?;
+    let mut failures = Vec::new();
+    let groups = successes(described, &mut failures);
+    let consumed = successes(consumed, &mut failures);
+    if let Err(ScriptError::Reported(message)) = call.report(&failures) {
+        return Err(aborted(call, message));
+    }
+
+    let mut positions = match section {
+        "offsets" => client.positions(consumed.into_iter().collect_map(), Bounds::OfLag).await,
+        _ => BTreeMap::new(),
     };
-    for group in groups {
+    let brokers = if section == "state" { active_brokers(call).await? } else { Vec::new() };
+    for (name, group) in groups {
         if group.members.is_empty() {
             call.context.io.print_stderr("");
-            call.context.statement(format!("Consumer group '{}' has no active members.", group.group));
+            call.context.statement(format!("Consumer group '{name}' has no active members."));
         }
-        if section == "offsets" && group.offsets.is_empty() {
-            continue;
-        }
-
-        call.print("")?;
-        match section {
-            "members" => print_members(call, group, is_verbose).await?,
-            "state" => print_state(call, group, is_verbose).await?,
-            _ => print_offsets(call, group, is_verbose).await?,
+        let table = match section {
+            "members" => Some(members(&group, is_verbose)),
+            "state" => Some(state(&group, &brokers, is_verbose)),
+            _ => offsets(&group, &positions.remove(&name).unwrap_or_default(), is_verbose),
+        };
+        if let Some(table) = table {
+            call.print("")?;
+            table.print(call)?;
         }
     }
-    Ok(())
+    call.report(&[])
 }
 
-async fn print_offsets(call: &mut Call, group: DescribedGroup, is_verbose: bool) -> Result<(), ScriptError> {
-    let name = |row: &DescribedOffset| TopicPartition::new(row.topic.as_str(), PartitionId(row.partition));
-    let names: Vec<_> = group.offsets.iter().map(name).collect();
-    let row = |row: DescribedOffset| {
-        let lag = row.end.zip(row.committed).map(|(end, committed)| end.saturating_sub(committed));
-        let [committed, end, lag] = [row.committed, row.end, lag].map(cell);
-        let [member, host, client] = [row.member_id, row.host, row.client_id].map(cell);
-        [group.group.clone(), row.topic, row.partition.to_string(), committed, end, lag, member, host, client]
-    };
+/// Returns a table of the partitions that have a committed offset or a member, if there are any.
+fn offsets(group: &GroupDescription, positions: &Positions, is_verbose: bool) -> Option<ScriptTable> {
+    let mut owners: BTreeMap<&TopicPartition, &GroupMember> = BTreeMap::new();
+    for member in &group.members {
+        owners.extend(member.assignment.iter().flatten().map(|partition| (partition, member)));
+    }
+    let listed =
+        positions.iter().filter(|(name, position)| position.committed.is_some() || owners.contains_key(name));
+    let listed = Vec::from_iter(listed);
+
+    let rows = listed.iter().map(|(name, position)| {
+        let [committed, end] =
+            [position.offset(), position.log.end].map(|offset| offset.map(|offset| offset.0));
+        let lag = end.zip(committed).map(|(end, committed)| end.saturating_sub(committed));
+        let [committed, end, lag] = [committed, end, lag].map(cell);
+        let owner =
+            owners.get(name).map_or([None; 3], |owner| [&owner.id, &owner.host, &owner.client_id].map(Some));
+        let [member, host, client] = owner.map(cell);
+        let (topic, partition) = (name.topic.to_string(), name.partition.to_string());
+        [group.id.clone(), topic, partition, committed, end, lag, member, host, client]
+    });
     let [committed, end, lag] = ["CURRENT-OFFSET", "LOG-END-OFFSET", "LAG"].map(|title| (title, 15));
     let columns = [GROUP, TOPIC, PARTITION, committed, end, lag, MEMBER, HOST, ("CLIENT-ID", 0)];
-    let mut table = ScriptTable::new(columns, group.offsets.into_iter().map(row));
+    let mut table = ScriptTable::new(columns, rows);
 
     if is_verbose {
-        let offsets = call.context.client().await?.committed_offsets(&group.group).await?;
-        let epochs = names.iter().map(|name| Some(offsets.get(name)?.leader_epoch?.0));
+        let epochs = listed.iter().map(|(_, position)| Some(position.committed.as_ref()?.leader_epoch?.0));
         table.insert_after(PARTITION, [("LEADER-EPOCH", 15)], epochs.map(|epoch| [cell(epoch)]));
     }
-    table.print(call)
+    (!listed.is_empty()).then_some(table)
 }
 
-async fn print_members(call: &mut Call, group: DescribedGroup, is_verbose: bool) -> Result<(), ScriptError> {
-    let ids: Vec<String> = group.members.iter().map(|member| member.member_id.clone()).collect();
-    let row = |member: DescribedMember| {
+fn members(group: &GroupDescription, is_verbose: bool) -> ScriptTable {
+    let row = |member: &GroupMember| {
+        let count = member.assignment.as_ref().map_or(0, Vec::len);
         [
-            group.group.clone(),
-            member.member_id,
-            member.host,
-            member.client_id,
-            member.partitions.len().to_string(),
+            group.id.clone(),
+            member.id.clone(),
+            member.host.clone(),
+            member.client_id.clone(),
+            count.to_string(),
         ]
     };
     // A blank follows this column even if it is the last one.
     let count = ("#PARTITIONS", if is_verbose { 15 } else { 16 });
     let columns = [GROUP, MEMBER, HOST, ("CLIENT-ID", 15), count];
-    let mut table = ScriptTable::new(columns, group.members.into_iter().map(row));
+    let mut table = ScriptTable::new(columns, group.members.iter().map(row));
 
     if is_verbose {
-        let details = call.context.client().await?.describe_group(&group.group).await?;
-        let cells = ids.iter().map(|id| {
-            let member = details.members.iter().find(|member| member.id == *id).cloned().unwrap_or_default();
+        let cells = group.members.iter().map(|member| {
             [
                 cell(member.epoch),
-                assignment_cell(member.assignment),
-                cell(details.assignment_epoch),
-                assignment_cell(member.target),
+                assignment_cell(member.assignment.clone()),
+                cell(group.assignment_epoch),
+                assignment_cell(member.target.clone()),
             ]
         });
         let columns = [
@@ -135,7 +121,7 @@ async fn print_members(call: &mut Call, group: DescribedGroup, is_verbose: bool)
         ];
         table.insert_after(count, columns, cells);
     }
-    table.print(call)
+    table
 }
 
 /// Formats partitions as `a:0,1;b:0`.
@@ -152,24 +138,21 @@ fn assignment_cell(partitions: Option<Vec<TopicPartition>>) -> String {
     cell((!topics.is_empty()).then(|| topics.join(";")))
 }
 
-async fn print_state(call: &mut Call, group: DescribedGroup, is_verbose: bool) -> Result<(), ScriptError> {
-    let coordinator =
-        active_brokers(call).await?.into_iter().find(|broker| Some(broker.id) == group.coordinator);
-    let coordinator = coordinator.map(|broker| format!("{}  ({})", cell(broker.address), broker.id));
+fn state(group: &GroupDescription, brokers: &[ClusterNode], is_verbose: bool) -> ScriptTable {
+    let coordinator = brokers.iter().find(|broker| Some(broker.id) == group.coordinator);
     let row = [
-        group.group.clone(),
-        cell(coordinator),
-        cell(group.assignor),
-        group.state,
+        group.id.clone(),
+        cell(coordinator.map(|broker| format!("{}  ({})", broker.address, broker.id))),
+        cell(group.assignor.as_ref()),
+        group.state.clone(),
         group.members.len().to_string(),
     ];
     let columns = [GROUP, ("COORDINATOR (ID)", 25), ("ASSIGNMENT-STRATEGY", 20), STATE, ("#MEMBERS", 0)];
     let mut table = ScriptTable::new(columns, [row]);
 
     if is_verbose {
-        let details = call.context.client().await?.describe_group(&group.group).await?;
-        let epochs = [details.epoch, details.assignment_epoch].map(cell);
+        let epochs = [group.epoch, group.assignment_epoch].map(cell);
         table.insert_after(STATE, [("GROUP-EPOCH", 15), ("TARGET-ASSIGNMENT-EPOCH", 25)], [epochs]);
     }
-    table.print(call)
+    table
 }

@@ -12,6 +12,8 @@ mod selection;
 use self::output::{STATE, ScriptTable, cell};
 use self::selection::consumer_groups;
 use super::call::{Call, ScriptError};
+use crate::commands::group::list::{self, ListArgs};
+use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= list describe delete reset-offsets delete-offsets group= \
     all-groups offsets members state? type? topic= all-topics to-earliest to-latest to-current to-offset= to-datetime= by-duration= \
@@ -32,31 +34,35 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
 async fn list(call: &mut Call) -> Result<(), ScriptError> {
     let states = call.options.value("state")?;
     let types = call.options.value("type")?;
-    let mut filter = Vec::new();
-    for state in states.iter().flat_map(|states| kr_kafka::configs::list(states)) {
-        filter.extend(["--state", state]);
-    }
-    for kind in types.iter().flat_map(|types| kr_kafka::configs::list(types)) {
-        if !["classic", "consumer"].iter().any(|known| kind.eq_ignore_ascii_case(known)) {
-            return Err(call.options.missing("classic or consumer after --type").into());
-        }
-        filter.extend(["--type", kind]);
+    let wanted_states = states.iter().flat_map(|states| kr_kafka::configs::list(states)).map(|state| {
+        list::state(state).map_err(|reason| CliError::usage(format!("--state {state} is invalid: {reason}")))
+    });
+    let wanted_states = wanted_states.collect::<Result<_, _>>()?;
+    let wanted_types = types.iter().flat_map(|types| kr_kafka::configs::list(types));
+    let wanted_types = Vec::from_iter(wanted_types.map(str::to_ascii_lowercase));
+    if wanted_types.iter().any(|kind| kind != "classic" && kind != "consumer") {
+        return Err(call.options.missing("classic or consumer after --type").into());
     }
 
     call.connect().await?;
-    let groups = consumer_groups(call, &filter).await?;
+    let filter = ListArgs::with_states_and_types(wanted_states, wanted_types);
+    let groups = consumer_groups(call, &filter, states.is_some()).await?;
     if states.is_none() && types.is_none() {
-        return groups.iter().try_for_each(|listed| call.print_escaped(&listed.group));
+        return call.print_all_escaped(groups.iter().map(|listed| &listed.id));
     }
 
     // Ten blanks follow the longest name.
-    let name = ("GROUP", groups.iter().map(|listed| listed.group.chars().count()).fold(15, usize::max) + 10);
-    let mut table = ScriptTable::new([name], groups.iter().map(|listed| [listed.group.clone()]));
+    let name = ("GROUP", groups.iter().map(|listed| listed.id.chars().count()).fold(15, usize::max) + 10);
+    let mut table = ScriptTable::new([name], groups.iter().map(|listed| [listed.id.clone()]));
     if states.is_some() {
         table.insert_after(name, [STATE], groups.iter().map(|listed| [cell(listed.state.as_ref())]));
     }
     if types.is_some() {
-        table.insert_after(name, [("TYPE", 20)], groups.iter().map(|listed| [cell(listed.r#type.as_ref())]));
+        table.insert_after(
+            name,
+            [("TYPE", 20)],
+            groups.iter().map(|listed| [cell(listed.group_type.as_ref())]),
+        );
     }
     table.print(call)
 }

@@ -54,11 +54,11 @@ impl ScriptTable {
         let widths: Vec<usize> = (0..columns.len()).map(width).collect();
 
         rows.insert(0, columns.iter().map(|(title, _)| (*title).to_owned()).collect());
-        rows.iter().try_for_each(|row| {
+        call.print_all_escaped(rows.iter().map(|row| {
             let cells: Vec<String> =
                 row.iter().zip(&widths).map(|(text, &width)| format!("{text:width$}")).collect();
-            call.print_escaped(&cells.join(" "))
-        })
+            cells.join(" ")
+        }))
     }
 }
 

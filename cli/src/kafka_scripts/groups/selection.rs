@@ -1,29 +1,24 @@
 //! Groups and topics that a call of `kafka-consumer-groups` selects.
 
+use kr_client::admin::GroupListing;
 use kr_ops::group::topics::{self, TopicChoice};
-use serde::Deserialize;
 
+use crate::commands::group::list::ListArgs;
+use crate::commands::group::select::Pattern;
 use crate::error::CliError;
 use crate::kafka_scripts::call::{Call, ScriptError};
 use crate::kafka_scripts::options::ScriptOptions;
 
-/// Item of `kr group list`.
-#[derive(Deserialize)]
-pub(super) struct ListedGroup {
-    pub(super) group: String,
-    pub(super) state: Option<String>,
-    pub(super) r#type: Option<String>,
-    protocol_type: Option<String>,
-}
-
-/// Lists the groups of consumers. `filter` has options of `kr group list`.
+/// Lists the groups of consumers that `filter` selects.
 pub(super) async fn consumer_groups(
     call: &mut Call,
-    filter: &[&str],
-) -> Result<Vec<ListedGroup>, ScriptError> {
-    let mut groups: Vec<ListedGroup> = call.items(&[&["group", "list"], filter].concat()).await?;
-    groups.retain(|group| matches!(group.protocol_type.as_deref(), None | Some("" | "consumer")));
-    Ok(groups)
+    filter: &ListArgs,
+    needs_states: bool,
+) -> Result<Vec<GroupListing>, ScriptError> {
+    let mut found = filter.find(&call.context.client().await?, &Pattern::All, needs_states).await?;
+    call.report(&found.failures)?;
+    found.groups.retain(|group| matches!(group.protocol_type.as_str(), "" | "consumer"));
+    Ok(found.groups)
 }
 
 /// Connects, and returns the groups of `--group` or `--all-groups`, sorted by name.
@@ -35,7 +30,11 @@ pub(super) async fn selected_groups(call: &mut Call) -> Result<Vec<String>, Scri
 
     call.connect().await?;
     if names.is_empty() {
-        names = consumer_groups(call, &[]).await?.into_iter().map(|listed| listed.group).collect();
+        names = consumer_groups(call, &ListArgs::default(), false)
+            .await?
+            .into_iter()
+            .map(|listed| listed.id)
+            .collect();
     }
     names.sort();
     names.dedup();

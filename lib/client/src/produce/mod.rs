@@ -41,6 +41,9 @@ pub use transaction::Transaction;
 /// Maximum number of commands that wait for the task.
 const QUEUE: usize = 8192;
 
+/// Number of records after which a reservation allocates room for all that are likely to fit.
+const FEW_RECORDS: usize = 16;
+
 /// Replicas that must acknowledge a batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Acks {
@@ -143,8 +146,8 @@ impl Reservation {
     pub fn push(&mut self, record: NewRecord) -> Delivery {
         let (ticket, delivery) = self.results.channel(self.records.len());
         self.used_bytes += record.size();
-        if self.records.is_empty() {
-            self.records.reserve_exact(self.share.num_permits() / self.used_bytes.max(1));
+        if self.records.len() == FEW_RECORDS {
+            self.records.reserve_exact(self.share.num_permits() * FEW_RECORDS / self.used_bytes.max(1));
         }
         self.records.push(PendingRecord { record, ticket, since: self.since });
         delivery

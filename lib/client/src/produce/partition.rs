@@ -234,6 +234,7 @@ impl PartitionQueue {
         }
         let max_bytes = self.max_bytes.unwrap_or(usize::MAX).min(rules.max_bytes).min(rules.fitting_bytes);
         let mut builder = builder(rules.codec, self.sequence_at(self.batches.len()), rules.is_transactional);
+        builder.reserve(self.waiting_bytes.min(max_bytes));
         let mut count = 0;
         for PendingRecord { record, .. } in &self.waiting {
             let size = record.size();
@@ -361,11 +362,10 @@ impl PartitionQueue {
 
 /// Adds a record to a batch. `wall_ms` is the timestamp of a record that has none.
 fn append(builder: &mut BatchBuilder, record: &NewRecord, wall_ms: i64) {
-    let headers: Vec<(&str, Option<&[u8]>)> = record
-        .headers
-        .iter()
-        .filter_map(|header| Some((std::str::from_utf8(&header.key).ok()?, header.value.as_deref())))
-        .collect();
+    // Brokers reject a header whose name is not UTF-8, so its invalid bytes are replaced, as Java does.
+    let names = Vec::from_iter(record.headers.iter().map(|header| String::from_utf8_lossy(&header.key)));
+    let values = record.headers.iter().map(|header| header.value.as_deref());
+    let headers: Vec<(&str, Option<&[u8]>)> = names.iter().map(AsRef::as_ref).zip(values).collect();
     builder.push(
         record.timestamp_ms.unwrap_or(wall_ms),
         record.key.as_deref(),

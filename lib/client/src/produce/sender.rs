@@ -91,7 +91,10 @@ struct Sender {
     identity: Option<Identity>,
     is_identifying: bool,
     topics: BTreeMap<Arc<str>, TopicState>,
+    /// Partitions with records that are not acknowledged. Only these are examined after each event.
     partitions: BTreeMap<TopicPartition, PartitionQueue>,
+    /// Other partitions that were written to, which keep their sequence numbers.
+    idle: BTreeMap<TopicPartition, PartitionQueue>,
     /// Topics whose metadata must be updated, and the time of the next request.
     stale: BTreeSet<Arc<str>>,
     refresh_at: Option<Instant>,
@@ -124,6 +127,7 @@ pub(super) async fn run(
         is_identifying: false,
         topics: BTreeMap::new(),
         partitions: BTreeMap::new(),
+        idle: BTreeMap::new(),
         stale: BTreeSet::new(),
         refresh_at: None,
         is_refreshing: false,
@@ -174,7 +178,7 @@ impl Sender {
                 if self.client.view().topic(&partition.topic).is_none() && !self.is_refreshing {
                     self.want_metadata(Arc::clone(&partition.topic), Duration::ZERO);
                 }
-                self.partitions.entry(partition).or_default().push_batch(batch, start, now);
+                activate(&mut self.partitions, &mut self.idle, partition).push_batch(batch, start, now);
             }
             Command::Flush(done) => self.flushers.push(done),
             Command::Abandon(done) => {
@@ -202,6 +206,8 @@ impl Sender {
 
         let count = self.client.view().topic(&name).map_or(0, |topic| topic.partitions.len());
         let count = i32::try_from(count).unwrap_or(0);
+        // Keys that share their name are compared faster.
+        let name = Arc::clone(self.topics.entry(name).key());
         let topic = self.topics.entry(Arc::clone(&name)).or_default();
         // The metadata can arrive before the task that asked for it ends, and a record must not overtake waiting ones.
         if count == 0 || !topic.unassigned.is_empty() {
@@ -228,7 +234,11 @@ impl Sender {
 
             let queue = match last {
                 Some((id, queue)) if id == partition => queue,
-                _ => self.partitions.entry(TopicPartition::new(Arc::clone(&name), partition)).or_default(),
+                _ => activate(
+                    &mut self.partitions,
+                    &mut self.idle,
+                    TopicPartition::new(Arc::clone(&name), partition),
+                ),
             };
             queue.push(pending, now);
             last = Some((partition, queue));
@@ -239,6 +249,7 @@ impl Sender {
     fn dispatch(&mut self) -> Option<Instant> {
         let now = Instant::now();
         self.expire(now);
+        self.idle.extend(self.partitions.extract_if(.., |_, queue| queue.is_idle()));
         let wake_at = self.send_ready(now);
         self.update_waiters();
         self.next_expiry().into_iter().fold(wake_at, earlier)
@@ -248,7 +259,7 @@ impl Sender {
     /// partitions to the transaction. Returns the time of the next action.
     fn send_ready(&mut self, now: Instant) -> Option<Instant> {
         let mut wake_at = self.refresh_if_due(now);
-        if self.partitions.values().all(PartitionQueue::is_idle) {
+        if self.partitions.is_empty() {
             return wake_at;
         }
 
@@ -512,6 +523,15 @@ impl Sender {
         }
         self.fail_all(error, Some(name));
     }
+}
+
+/// Returns the queue of a partition that gets records.
+fn activate<'a>(
+    active: &'a mut BTreeMap<TopicPartition, PartitionQueue>,
+    idle: &mut BTreeMap<TopicPartition, PartitionQueue>,
+    key: TopicPartition,
+) -> &'a mut PartitionQueue {
+    active.entry(key).or_insert_with_key(|key| idle.remove(key).unwrap_or_default())
 }
 
 fn earlier(at: Option<Instant>, other: Instant) -> Option<Instant> {

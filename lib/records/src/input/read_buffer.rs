@@ -24,9 +24,10 @@ impl ReadBuffer {
 
     /// Reads once, and returns the number of added bytes.
     pub fn read_from(&mut self, reader: &mut dyn Read, max_bytes: usize) -> io::Result<usize> {
-        self.bytes.resize(self.filled + max_bytes, 0);
+        let end = self.filled + max_bytes;
+        self.bytes.resize(self.bytes.len().max(end), 0);
         let count = loop {
-            match reader.read(&mut self.bytes[self.filled..]) {
+            match reader.read(&mut self.bytes[self.filled..end]) {
                 Err(error) if error.kind() == io::ErrorKind::Interrupted => {}
                 result => break result?,
             }

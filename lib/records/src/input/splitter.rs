@@ -46,6 +46,29 @@ impl Chunk {
     }
 }
 
+/// Fails if a text begins like the output of a compression program. Its lines would be pieces of that output.
+fn refuse_compressed(text: &[u8]) -> io::Result<()> {
+    const PROGRAMS: [(&str, &[u8]); 4] = [
+        ("gzip", b"\x1f\x8b\x08"),
+        ("lz4", b"\x04\x22\x4d\x18"),
+        ("xz", b"\xfd7zXZ\0"),
+        ("zstd", b"\x28\xb5\x2f\xfd"),
+    ];
+    let Some((program, _)) = PROGRAMS.iter().find(|(_, magic)| text.starts_with(magic)) else {
+        return Ok(());
+    };
+    Err(io::Error::other(format!(
+        "it is compressed: pipe it through `{program} -dc`, or use --binary to write the bytes unchanged"
+    )))
+}
+
+/// Memory of a [`Splitter`]. The next source takes it over, because it costs more than a small file.
+#[derive(Default)]
+pub(super) struct Buffers {
+    buffer: ReadBuffer,
+    copies: BytesMut,
+}
+
 /// Input that has been read but not yet split.
 pub(super) struct Splitter<'a> {
     cut: &'a Cut,
@@ -68,9 +91,9 @@ pub(super) struct Splitter<'a> {
     /// Length that an incomplete record of a format must reach before it is parsed again.
     reparse_at: usize,
     file: Option<Arc<str>>,
-    buffer: ReadBuffer,
+    buffer: &'a mut ReadBuffer,
     /// Memory that the keys and values of consecutive records share, which saves an allocation for each.
-    copies: BytesMut,
+    copies: &'a mut BytesMut,
     /// Start of the next record in the buffer.
     start: usize,
     /// Position up to which the buffer contains no delimiter.
@@ -85,7 +108,9 @@ impl<'a> Splitter<'a> {
         recipe: Recipe,
         limit: &'a LazyCell<usize, LengthLimit>,
         file: Option<Arc<str>>,
+        Buffers { buffer, copies }: &'a mut Buffers,
     ) -> Self {
+        buffer.consume(buffer.len());
         Self {
             cut: &rules.cut,
             json: JsonValues::new(recipe.json_layout, rules.is_text()),
@@ -100,8 +125,8 @@ impl<'a> Splitter<'a> {
             is_lost: false,
             reparse_at: 0,
             file,
-            buffer: ReadBuffer::default(),
-            copies: BytesMut::with_capacity(READ_BYTES),
+            buffer,
+            copies,
             start: 0,
             searched: 0,
             number: 0,
@@ -113,8 +138,8 @@ impl<'a> Splitter<'a> {
         self.is_lost
     }
 
-    /// Reads once. Returns true at the end of the input.
-    pub fn fill(&mut self, reader: &mut dyn Read) -> io::Result<bool> {
+    /// Reads once, and returns the number of bytes: 0 at the end of the input.
+    pub fn fill(&mut self, reader: &mut dyn Read) -> io::Result<usize> {
         if self.skipped.is_some_and(|skipped| skipped > LONGEST_BYTES) {
             let origin = self.origin(self.number + 1);
             let mib = LONGEST_BYTES >> 20;
@@ -125,7 +150,11 @@ impl<'a> Splitter<'a> {
         self.searched -= self.start.min(self.searched);
         self.start = 0;
 
-        Ok(self.buffer.read_from(reader, READ_BYTES)? == 0)
+        let count = self.buffer.read_from(reader, READ_BYTES)?;
+        if self.is_utf8_so_far && self.number == 0 {
+            refuse_compressed(&self.buffer[..])?;
+        }
+        Ok(count)
     }
 
     /// Gives the next records their own copies of the names. The producer's thread still uses the earlier ones, and a
@@ -199,7 +228,15 @@ impl<'a> Splitter<'a> {
         if !self.keeps_raw {
             return Bytes::new();
         }
-        self.copies.extend_from_slice(&self.buffer[passed]);
+        self.copy(passed)
+    }
+
+    /// Copies a part of the buffer.
+    fn copy(&mut self, part: Range<usize>) -> Bytes {
+        if self.copies.capacity() < part.len() {
+            *self.copies = BytesMut::with_capacity(part.len().max(READ_BYTES));
+        }
+        self.copies.extend_from_slice(&self.buffer[part]);
         self.copies.split().freeze()
     }
 
@@ -298,10 +335,7 @@ impl<'a> Splitter<'a> {
             {
                 Some(Chunk::of(self.recipe.record(json_text::compact(&rest[..length]).into()), length))
             }
-            JsonPart::Value(length) => {
-                self.copies.extend_from_slice(&rest[..length]);
-                Some(Chunk::of(self.recipe.record(self.copies.split().freeze()), length))
-            }
+            JsonPart::Value(length) => Some(Chunk::of(self.parse(self.start..self.start + length), length)),
             JsonPart::Invalid(reason) => {
                 self.is_lost = !is_all;
                 Some(Chunk::of(Err(reason), rest.len()))
@@ -411,8 +445,8 @@ impl<'a> Splitter<'a> {
 
     /// Makes a record from a part of the buffer.
     fn parse(&mut self, part: Range<usize>) -> Result<Parsed, String> {
-        self.copies.extend_from_slice(&self.buffer[part]);
-        self.recipe.record(self.copies.split().freeze())
+        let bytes = self.copy(part);
+        self.recipe.record(bytes)
     }
 }
 

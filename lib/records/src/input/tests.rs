@@ -132,6 +132,18 @@ fn windows_text_gives_the_same_records_as_plain_text() {
 }
 
 #[test]
+fn compressed_input_is_refused_unless_it_is_binary_or_one_record() {
+    let read = |cut, recipe| {
+        let source = Source::Stdin(Box::new(Slow(b"\x1f\x8b\x08\0a\nb".to_vec(), 2)));
+        read_one(source, cut, recipe).collect::<Result<Vec<_>, _>>().map(|inputs| inputs.len())
+    };
+    let lines = || Cut::Delimiter(b"\n".to_vec());
+    assert!(read(lines(), Recipe::plain("t")).unwrap_err().source.to_string().contains("`gzip -dc`"));
+    assert_eq!(read(lines(), Recipe { is_binary: true, ..Recipe::plain("t") }).unwrap(), 2);
+    assert_eq!(read(Cut::File, Recipe::plain("t")).unwrap(), 1);
+}
+
+#[test]
 fn first_record_in_another_encoding_is_marked() {
     let marked = |input: &[u8], recipe: Recipe| {
         let source = Source::Stdin(Box::new(Slow(input.to_vec(), 3)));
@@ -184,7 +196,7 @@ const LIMIT: usize = 2 * ALWAYS_READ_BYTES;
 fn read_one(source: Source, cut: Cut, recipe: Recipe) -> impl Iterator<Item = Result<Input, Unreadable>> {
     let rules = InputRules { cut, recipe, keeps_raw: false };
     let mut inputs = Inputs::read(vec![source], rules, Box::new(|| LIMIT));
-    std::iter::from_fn(move || inputs.events.blocking_recv()).flat_map(|event| match event {
+    std::iter::from_fn(move || inputs.receiver.blocking_recv()).flatten().flat_map(|event| match event {
         InputEvent::Records(batch) => batch.into_iter().map(Ok).collect(),
         InputEvent::End(Err(error)) => vec![Err(error)],
         _ => Vec::new(),

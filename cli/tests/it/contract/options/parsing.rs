@@ -42,7 +42,7 @@ fn accepting_line(case: &Case, choice: &Choice, tree: &mut clap::Command) -> Opt
             let line = line.with(choice, word);
             if tree
                 .try_get_matches_from_mut(words(&line))
-                .is_ok_and(|found| Cli::from_arg_matches(&found).is_ok())
+                .is_ok_and(|found| <Cli>::from_arg_matches(&found).is_ok())
             {
                 return Some((line, word.clone()));
             }
