@@ -316,13 +316,5 @@ impl Inputs {
     }
 }
 
-/// Returns the position of the first delimiter.
-pub(crate) fn find(bytes: &[u8], delimiter: &[u8]) -> Option<usize> {
-    match delimiter {
-        [one] => memchr::memchr(*one, bytes),
-        many => memchr::memmem::find(bytes, many),
-    }
-}
-
 #[cfg(test)]
 mod tests;

@@ -17,6 +17,7 @@ pub mod analysis;
 pub mod columns;
 pub mod console;
 pub mod decode;
+mod delimiter;
 pub mod deliveries;
 pub mod display;
 pub mod distribution;

@@ -8,8 +8,9 @@ use kr_client::{Header, NewRecord};
 use kr_wire::ids::PartitionId;
 
 use crate::console::LineSyntax;
+use crate::delimiter::find;
 use crate::format::read::Fields;
-use crate::input::{JsonLayout, find};
+use crate::input::JsonLayout;
 use crate::json::{self, LineNotes};
 use crate::key_field::KeyField;
 

@@ -12,8 +12,9 @@ use super::json_values::{JsonLayout, JsonPart, JsonValues, starts_indented_json}
 use super::read_buffer::ReadBuffer;
 use super::{
     BadInput, Cut, Input, InputEvent, InputRules, LONGEST_BYTES, LengthLimit, Origin, OtherEncoding,
-    READ_BYTES, find,
+    READ_BYTES,
 };
+use crate::delimiter::find;
 use crate::format::read::{Found, RecordReader};
 use crate::json::LineNotes;
 use crate::json_text;
