@@ -34,11 +34,18 @@ pub struct NewRecord {
 
 impl NewRecord {
     /// Returns the approximate size of the record in a batch, rather more than less.
+    #[inline]
     pub fn size(&self) -> usize {
         let bytes = |bytes: &Option<Bytes>| bytes.as_ref().map_or(0, Bytes::len);
         let headers: usize =
             self.headers.iter().map(|header| header.key.len() + bytes(&header.value) + 10).sum();
         bytes(&self.key) + bytes(&self.value) + headers + 32
+    }
+
+    /// Returns true if the record goes to this topic. Records that share the name are compared faster.
+    #[inline]
+    pub fn has_topic(&self, topic: &Arc<str>) -> bool {
+        Arc::ptr_eq(&self.topic, topic) || self.topic == *topic
     }
 }
 

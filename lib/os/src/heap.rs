@@ -1,6 +1,12 @@
-//! Starts tasks that return free memory to the system. Only the allocator of glibc needs them.
+//! Decides when free memory returns to the system. Only the allocator of glibc needs this.
 
 use std::sync::Weak;
+
+/// Keeps some free memory, for commands that allocate and free large buffers in turn.
+pub fn keep_for_buffers() {
+    #[cfg(all(target_os = "linux", target_env = "gnu"))]
+    crate::unix::glibc_heap::keep_for_buffers();
+}
 
 /// Releases free memory regularly, for commands that run for days and are never idle.
 pub fn release_regularly() {

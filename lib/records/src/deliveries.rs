@@ -3,15 +3,15 @@
 //! Results are collected in the order of the input. Records of a transaction count as not written until it is committed.
 
 use std::collections::{BTreeMap, VecDeque};
+use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use kr_client::admin::TopicPartition;
-use kr_client::produce::{Ack, Delivery};
+use kr_client::produce::{Ack, Receipt, RecordResult, Reservation};
 use kr_client::{BoxFuture, Error};
-use kr_wire::ids::Offset;
+use kr_wire::ids::{Offset, PartitionId};
 
-use crate::input::{FailedFile, Origin, Origins};
+use crate::input::{FailedFile, Input, Origin, Origins};
 
 /// Maximum number of failures that are kept with their cause. Of the others, only the position is kept.
 const KEPT_FAILURES: usize = 10;
@@ -62,14 +62,19 @@ pub struct RecordSize {
     pub bytes: usize,
 }
 
-/// State of a record that was taken from the input.
-pub(crate) enum Progress {
-    /// It was passed to the producer.
-    Sent(RecordSize, Delivery),
-    /// It failed before that.
-    Failed(RecordFailure),
-    /// It is invalid, and its error ends the command.
-    Invalid,
+/// State of consecutive records that were taken from the input.
+enum Progress {
+    /// They were passed to the producer.
+    Sent(SentRecords),
+    /// One has failed before that. Without a cause, it is invalid, and its error ends the command.
+    Unsent(Option<RecordFailure>),
+}
+
+/// Records of one topic whose results were not collected yet.
+struct SentRecords {
+    topic: Arc<str>,
+    receipt: Receipt,
+    positions: Range<usize>,
 }
 
 /// Outcome of a record that is not known to be in its topic.
@@ -83,21 +88,22 @@ enum Outcome {
 struct PendingRecord {
     origin: Origin,
     raw: Bytes,
-    progress: Progress,
+    /// Size of the record, if it was sent.
+    bytes: usize,
 }
 
 /// Results of all records.
 #[derive(Default)]
 pub struct Deliveries {
     pending: VecDeque<PendingRecord>,
+    /// State of all pending records, in the same order.
+    progress: VecDeque<Progress>,
     pending_bytes: usize,
     is_transactional: bool,
     has_failures: bool,
     has_rejections: bool,
-    /// Topic of the last acknowledged record, as the keys of `written` have it.
-    last_topic: Option<Arc<str>>,
-    /// Acknowledged records by partition.
-    pub written: BTreeMap<TopicPartition, Acknowledged>,
+    /// Acknowledged records by topic, and by the index of their partition.
+    written: BTreeMap<Arc<str>, Vec<Acknowledged>>,
     /// All records that are not in their topics.
     pub unwritten: Origins,
     /// All records whose outcome is unknown.
@@ -118,27 +124,66 @@ impl Deliveries {
         Self { failed_file, is_transactional, ..Self::default() }
     }
 
-    /// Adds a record with its input.
-    pub(crate) fn add(&mut self, origin: Origin, raw: Bytes, progress: Progress) {
-        self.has_failures |= !matches!(progress, Progress::Sent(..));
-        self.pending_bytes += raw.len();
-        self.pending.push_back(PendingRecord { origin, raw, progress });
+    /// Passes valid records to the producer.
+    pub(crate) fn send(&mut self, inputs: impl ExactSizeIterator<Item = Input>, room: Reservation) {
+        let mut records = Vec::with_capacity(inputs.len());
+        for Input { origin, record, raw, .. } in inputs {
+            let record = record.expect("the feed sends only valid records");
+            self.add(PendingRecord { origin, raw, bytes: record.size() });
+            records.push(record);
+        }
+
+        let by_topic = records.chunk_by(|first, next| next.has_topic(&first.topic));
+        let topics = Vec::from_iter(by_topic.map(|run| (Arc::clone(&run[0].topic), run.len())));
+        let receipt = room.send(records);
+        let mut start = 0;
+        for (topic, count) in topics {
+            let positions = start..start + count;
+            self.progress.push_back(Progress::Sent(SentRecords {
+                topic,
+                receipt: receipt.clone(),
+                positions,
+            }));
+            start += count;
+        }
     }
 
-    /// Returns true if the oldest record must have its result before another one is added.
-    pub(crate) fn is_full(&self) -> bool {
-        self.pending.len() >= MAX_PENDING || self.pending_bytes > MAX_PENDING_BYTES
+    /// Adds a record that is not sent. Without a cause, it is invalid, and its error ends the command.
+    pub(crate) fn add_unsent(&mut self, origin: Origin, raw: Bytes, cause: Option<RecordFailure>) {
+        self.has_failures = true;
+        self.add(PendingRecord { origin, raw, bytes: 0 });
+        self.progress.push_back(Progress::Unsent(cause));
     }
 
-    /// Waits for the result of the oldest pending record. Returns false if there is none.
-    pub(crate) async fn wait_for_next(&mut self) -> bool {
+    fn add(&mut self, record: PendingRecord) {
+        self.pending_bytes += record.raw.len();
+        self.pending.push_back(record);
+    }
+
+    fn take_oldest(&mut self) -> PendingRecord {
+        let record = self.pending.pop_front().expect("each state belongs to a pending record");
+        self.pending_bytes -= record.raw.len();
+        record
+    }
+
+    /// Returns the number of records that may be added before the oldest one must have its result.
+    pub(crate) fn room(&self) -> usize {
+        if self.pending_bytes > MAX_PENDING_BYTES {
+            0
+        } else {
+            MAX_PENDING.saturating_sub(self.pending.len())
+        }
+    }
+
+    /// Waits for the result of the oldest pending record, and collects what is there. Returns false if none is pending.
+    async fn wait_for_next(&mut self) -> bool {
         // The record stays in the queue while waiting, so that it is not lost if this future is dropped.
-        let result = match self.pending.front_mut().map(|next| &mut next.progress) {
+        match self.progress.front() {
             None => return false,
-            Some(Progress::Sent(_, delivery)) => Some(delivery.await),
-            Some(_) => None,
-        };
-        self.finish_next(result);
+            Some(Progress::Sent(sent)) => drop(sent.receipt.delivery(sent.positions.start).await),
+            Some(Progress::Unsent(_)) => {}
+        }
+        self.collect_finished();
         true
     }
 
@@ -149,71 +194,82 @@ impl Deliveries {
 
     /// Waits until another record may be added.
     pub(crate) async fn wait_for_room(&mut self) {
-        while self.is_full() {
-            self.wait_for_next().await;
-            self.collect_finished();
-        }
+        while self.room() == 0 && self.wait_for_next().await {}
     }
 
     /// Collects the results that are there, up to the first record that has none.
     pub(crate) fn collect_finished(&mut self) {
-        while let Some(next) = self.pending.front_mut() {
-            let result = match &mut next.progress {
-                Progress::Sent(_, delivery) => match delivery.try_result() {
-                    None => break,
-                    result => result,
-                },
-                _ => None,
+        self.collect(false);
+    }
+
+    /// Collects all results that are there. The outcome of the other records is unknown.
+    pub fn give_up(&mut self) {
+        self.collect(true);
+    }
+
+    fn collect(&mut self, is_final: bool) {
+        while let Some(progress) = self.progress.pop_front() {
+            let mut sent = match progress {
+                Progress::Sent(sent) => sent,
+                Progress::Unsent(cause) => {
+                    self.finish_unsent(cause);
+                    continue;
+                }
             };
-            self.finish_next(result);
+            sent.positions.start += sent.receipt.read(|results| {
+                let results = &results[sent.positions.clone()];
+                let count = results.iter().take_while(|result| is_final || result.is_some()).count();
+                self.finish_sent(&sent.topic, &results[..count]);
+                count
+            });
+            if !sent.positions.is_empty() {
+                self.progress.push_front(Progress::Sent(sent));
+                break;
+            }
         }
         if let Some(file) = &mut self.failed_file {
             file.flush();
         }
     }
 
-    /// Collects all results that are there. The outcome of the other records is unknown.
-    pub fn give_up(&mut self) {
-        self.collect_finished();
-        while !self.pending.is_empty() {
-            self.finish_next(None);
-            self.collect_finished();
+    /// Accounts for the oldest pending record, which was not sent.
+    fn finish_unsent(&mut self, cause: Option<RecordFailure>) {
+        let PendingRecord { origin, raw, .. } = self.take_oldest();
+        // The error of an invalid record ends the command, so it is not listed among the failures.
+        if cause.is_some() {
+            self.add_failure(&origin, cause, Outcome::Unwritten);
         }
+        self.add_unconfirmed(origin, &raw, Outcome::Unwritten);
     }
 
-    /// Accounts for the oldest pending record. `result` is that of the producer, if there is one.
-    fn finish_next(&mut self, result: Option<Result<Ack, Arc<Error>>>) {
-        let Some(PendingRecord { origin, raw, progress }) = self.pending.pop_front() else { return };
-        self.pending_bytes -= raw.len();
-
-        let (cause, outcome) = match (progress, result) {
-            (Progress::Sent(size, _), Some(Ok(ack))) => {
-                self.add_acknowledged(size.topic, ack);
-                // The record counts as not written until its transaction is committed.
-                if self.is_transactional {
-                    self.add_unconfirmed(origin, &raw, Outcome::Unwritten);
+    /// Accounts for the oldest pending records, with the results of the producer as far as there are any.
+    fn finish_sent(&mut self, topic: &Arc<str>, results: &[Option<RecordResult>]) {
+        self.add_acknowledged(topic, results.iter().flatten().flatten());
+        for result in results {
+            let PendingRecord { origin, raw, bytes } = self.take_oldest();
+            let (cause, outcome) = match result {
+                Some(Ok(_)) => {
+                    // The record counts as not written until its transaction is committed.
+                    if self.is_transactional {
+                        self.add_unconfirmed(origin, &raw, Outcome::Unwritten);
+                    }
+                    continue;
                 }
-                return;
-            }
-            // The error of an invalid record ends the command, so it is not listed among the failures.
-            (Progress::Invalid, _) => return self.add_unconfirmed(origin, &raw, Outcome::Unwritten),
-            (Progress::Failed(cause), _) => (Some(cause), Outcome::Unwritten),
-            // A record without a result is a failure, so its transaction can only be aborted.
-            (Progress::Sent(..), None) if self.is_transactional => (None, Outcome::Unwritten),
-            (Progress::Sent(..), None) => (None, Outcome::Unknown),
-            (Progress::Sent(..), Some(Err(error))) if matches!(*error, Error::Closed(_)) => {
-                (None, Outcome::Unwritten)
-            }
-            (Progress::Sent(size, _), Some(Err(error))) => {
-                self.has_rejections = true;
-                let is_unconfirmed = matches!(*error, Error::Unconfirmed(_));
-                let outcome = if is_unconfirmed { Outcome::Unknown } else { Outcome::Unwritten };
-                (Some(RecordFailure::Rejected(size, error)), outcome)
-            }
-        };
-
-        self.add_failure(&origin, cause, outcome);
-        self.add_unconfirmed(origin, &raw, outcome);
+                // A record without a result is a failure, so its transaction can only be aborted.
+                None if self.is_transactional => (None, Outcome::Unwritten),
+                None => (None, Outcome::Unknown),
+                Some(Err(error)) if matches!(**error, Error::Closed(_)) => (None, Outcome::Unwritten),
+                Some(Err(error)) => {
+                    self.has_rejections = true;
+                    let is_unconfirmed = matches!(**error, Error::Unconfirmed(_));
+                    let outcome = if is_unconfirmed { Outcome::Unknown } else { Outcome::Unwritten };
+                    let size = RecordSize { topic: Arc::clone(topic), bytes };
+                    (Some(RecordFailure::Rejected(size, Arc::clone(error))), outcome)
+                }
+            };
+            self.add_failure(&origin, cause, outcome);
+            self.add_unconfirmed(origin, &raw, outcome);
+        }
     }
 
     /// Lists a failed record. Only the first failures keep their cause, and the others only their position in the input.
@@ -233,14 +289,22 @@ impl Deliveries {
         }
     }
 
-    fn add_acknowledged(&mut self, topic: Arc<str>, ack: Ack) {
-        // Keys that share their name are compared faster.
-        let topic = self.last_topic.take().filter(|last| *last == topic).unwrap_or(topic);
-        let topic = Arc::clone(self.last_topic.insert(topic));
-        let written = self.written.entry(TopicPartition::new(topic, ack.partition)).or_default();
-        written.records += 1;
-        written.first_offset = written.first_offset.or(ack.offset);
-        written.last_offset = ack.offset.or(written.last_offset);
+    fn add_acknowledged<'a>(&mut self, topic: &Arc<str>, acks: impl Iterator<Item = &'a Ack>) {
+        let mut acks = acks.peekable();
+        if acks.peek().is_none() {
+            return;
+        }
+        let partitions = self.written.entry(Arc::clone(topic)).or_default();
+        for ack in acks {
+            let index = ack.partition.0 as usize;
+            if partitions.len() <= index {
+                partitions.resize(index + 1, Acknowledged::default());
+            }
+            let written = &mut partitions[index];
+            written.records += 1;
+            written.first_offset = written.first_offset.or(ack.offset);
+            written.last_offset = ack.offset.or(written.last_offset);
+        }
     }
 
     fn add_unconfirmed(&mut self, origin: Origin, raw: &[u8], outcome: Outcome) {
@@ -253,9 +317,17 @@ impl Deliveries {
         if is_unknown { self.unknown.push(origin) } else { self.unwritten.push(origin) }
     }
 
+    /// Returns the partitions that have acknowledged records.
+    pub fn written(&self) -> impl Iterator<Item = (&str, PartitionId, &Acknowledged)> {
+        self.written.iter().flat_map(|(topic, partitions)| {
+            let used = (0..).zip(partitions).filter(|(_, written)| written.records > 0);
+            used.map(|(index, written)| (&**topic, PartitionId(index), written))
+        })
+    }
+
     /// Returns the number of acknowledged records.
     pub fn acknowledged(&self) -> u64 {
-        self.written.values().map(|written| written.records).sum()
+        self.written().map(|(_, _, written)| written.records).sum()
     }
 
     /// Returns true if a record of the transaction has failed, so that it can only be aborted.

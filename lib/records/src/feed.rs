@@ -7,10 +7,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::ConfigTarget;
-use kr_client::produce::Reservation;
-use kr_client::{BoxFuture, Client, Producer};
+use kr_client::{BoxFuture, Client, NewRecord, Producer};
 
-use crate::deliveries::{Deliveries, MAX_PENDING, Progress, RecordFailure, RecordSize};
+use crate::deliveries::{Deliveries, MAX_PENDING, RecordFailure, RecordSize};
 use crate::input::{BadInput, FailedFile, Input, Inputs, LONGEST_BYTES, LengthLimit, Origin, Unreadable};
 use crate::rate::RateLimiter;
 use crate::schemas::{EncodeError, RecordEncoder};
@@ -26,8 +25,8 @@ const INPUT_PER_BYTE: usize = 6;
 /// of its topic is unknown.
 const REQUEST_MAX_BYTES: usize = 100 << 20;
 
-/// Size of the records that are passed to the producer together.
-const RESERVED_BYTES: usize = 256 * 1024;
+/// Size up to which records are passed to the producer together.
+const GROUP_BYTES: usize = 512 * 1024;
 
 /// Reason why the rest of the input is not sent.
 #[derive(Debug, thiserror::Error)]
@@ -112,21 +111,14 @@ impl RecordFeed {
                 return Err(FeedError::Unsaved);
             }
 
-            // Records collect in a reservation. The producer gets them only when that is dropped, which must
-            // therefore happen before any wait for their results.
-            let mut reservation = None;
-            for _ in 0..count {
-                let Some(input) = inputs.peek() else { break };
+            let end = self.taken + count.min(inputs.received().len());
+            while self.taken < end {
                 // A large input is checked once, so that it stops early if the cluster rejects everything.
                 let is_checkpoint = self.taken == MAX_PENDING;
                 if is_checkpoint {
-                    reservation = None;
                     deliveries.wait_for_first_success().await;
                 }
-                if deliveries.is_full() {
-                    reservation = None;
-                    deliveries.wait_for_room().await;
-                }
+                deliveries.wait_for_room().await;
 
                 if deliveries.must_abort() {
                     return Ok(());
@@ -135,65 +127,69 @@ impl RecordFeed {
                     return Err(FeedError::OnlyRejections);
                 }
 
-                // A record that ends the command is also added to `deliveries`, before its error is returned.
-                let (progress, outcome) = match self.send(input, &mut reservation).await {
-                    Ok(progress) => (progress, Ok(())),
-                    Err(error) => (Progress::Invalid, Err(error)),
-                };
-                if let Some(Input { origin, raw, .. }) = inputs.take() {
-                    deliveries.add(origin, raw, progress);
-                }
-                outcome?;
-                self.taken += 1;
+                let stop = if self.taken < MAX_PENDING { end.min(MAX_PENDING) } else { end };
+                let most = if self.limiter.is_some() { 1 } else { deliveries.room().min(stop - self.taken) };
+                self.send_group(inputs, most, deliveries).await?;
             }
             Ok(())
         })
     }
 
-    /// Moves the record out of `input`, waits for the rate limit and adds the record to `reservation`, which is renewed if it
-    /// is full.
-    ///
-    /// A record that is too large returns [`Progress::Failed`]; an error ends the command.
-    async fn send(
+    /// Takes the next record, and up to `most` in all if it can be sent. An error ends the command.
+    async fn send_group(
         &mut self,
-        input: &mut Input,
-        reservation: &mut Option<Reservation>,
-    ) -> Result<Progress, FeedError> {
-        let origin = || input.origin.clone();
-        // `TooLong(0)` is only a placeholder for the record that is moved out.
-        let record = match std::mem::replace(&mut input.record, Err(BadInput::TooLong(0))) {
-            Ok(record) => record,
-            Err(BadInput::TooLong(limit)) => return Ok(Progress::Failed(RecordFailure::InputTooLong(limit))),
-            Err(BadInput::Invalid(reason)) => return Err(FeedError::Invalid { origin: origin(), reason }),
-            Err(BadInput::Unencoded(error)) => return Err(FeedError::Unencoded { origin: origin(), error }),
-        };
+        inputs: &mut Inputs,
+        most: usize,
+        deliveries: &mut Deliveries,
+    ) -> Result<(), FeedError> {
+        let [first, others @ ..] = &inputs.received()[..most] else { return Ok(()) };
+        let Ok(record) = &first.record else { return self.take_bad_input(inputs, deliveries) };
 
-        let size = RecordSize { topic: Arc::clone(&record.topic), bytes: record.size() };
+        let mut bytes = record.size();
         if let Some(limiter) = &mut self.limiter {
-            // Dropping the reservation passes its records to the producer, so that they do not wait too.
-            *reservation = None;
-            limiter.wait(size.bytes).await;
+            limiter.wait(bytes).await;
         }
-
         // The broker would close the connection if a request is too large.
-        if size.bytes > LARGE_BYTES
+        if bytes > LARGE_BYTES
             && !self.is_compressed
-            && let Some(limit) = self.limits.of(&size.topic).await.filter(|limit| size.bytes > *limit)
+            && let Some(limit) = self.limits.of(&record.topic).await.filter(|limit| bytes > *limit)
         {
-            return Ok(Progress::Failed(RecordFailure::AboveLimit(size, limit)));
+            let cause =
+                RecordFailure::AboveLimit(RecordSize { topic: Arc::clone(&record.topic), bytes }, limit);
+            if let Some(Input { origin, raw, .. }) = inputs.take(1).next() {
+                deliveries.add_unsent(origin, raw, Some(cause));
+            }
+            self.taken += 1;
+            return Ok(());
         }
 
-        if let Some(reservation) = reservation.as_mut().filter(|reservation| reservation.has_room(size.bytes))
-        {
-            return Ok(Progress::Sent(size, reservation.push(record)));
+        let mut count = 1;
+        for input in others {
+            match input.record.as_ref().map(NewRecord::size) {
+                Ok(size) if bytes + size <= GROUP_BYTES => bytes += size,
+                _ => break,
+            }
+            count += 1;
         }
-        if let Some(full) = reservation.take() {
-            // This passes its records to the producer, which runs on this thread and needs a turn to send them.
-            drop(full);
-            tokio::task::yield_now().await;
-        }
-        let new = self.producer.reserve(size.bytes.max(RESERVED_BYTES)).await?;
-        Ok(Progress::Sent(size, reservation.insert(new).push(record)))
+        let room = self.producer.reserve(bytes).await?;
+        deliveries.send(inputs.take(count), room);
+        self.taken += count;
+        // The producer runs on this thread, and needs a turn to send them.
+        tokio::task::yield_now().await;
+        Ok(())
+    }
+
+    /// Takes the next input, which is no record. Fails unless it is only too long.
+    fn take_bad_input(&mut self, inputs: &mut Inputs, deliveries: &mut Deliveries) -> Result<(), FeedError> {
+        let Some(Input { origin, raw, record: Err(bad), .. }) = inputs.take(1).next() else { return Ok(()) };
+        self.taken += 1;
+        let (cause, outcome) = match bad {
+            BadInput::TooLong(limit) => (Some(RecordFailure::InputTooLong(limit)), Ok(())),
+            BadInput::Invalid(reason) => (None, Err(FeedError::Invalid { origin: origin.clone(), reason })),
+            BadInput::Unencoded(error) => (None, Err(FeedError::Unencoded { origin: origin.clone(), error })),
+        };
+        deliveries.add_unsent(origin, raw, cause);
+        outcome
     }
 
     /// Returns the limit for the input of a record. `topic` is absent if each record names its own.

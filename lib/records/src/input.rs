@@ -269,18 +269,21 @@ impl Inputs {
     }
 
     /// Returns the received records that can be sent: those before the first invalid one.
-    pub fn sendable(&mut self) -> impl Iterator<Item = &mut Input> {
-        self.batch.iter_mut().take_while(|input| matches!(input.record, Ok(_) | Err(BadInput::TooLong(_))))
+    pub fn sendable(&mut self) -> &mut [Input] {
+        let batch = self.batch.make_contiguous();
+        let is_sendable = |input: &&Input| matches!(input.record, Ok(_) | Err(BadInput::TooLong(_)));
+        let count = batch.iter().take_while(is_sendable).count();
+        &mut batch[..count]
     }
 
-    /// Returns the next received record. It counts as not read until it is taken.
-    pub(crate) fn peek(&mut self) -> Option<&mut Input> {
-        self.batch.front_mut()
+    /// Returns the received records. They count as not read until they are taken.
+    pub(crate) fn received(&mut self) -> &[Input] {
+        self.batch.make_contiguous()
     }
 
-    /// Takes the next received record.
-    pub(crate) fn take(&mut self) -> Option<Input> {
-        self.batch.pop_front()
+    /// Takes the next received records.
+    pub(crate) fn take(&mut self, count: usize) -> impl ExactSizeIterator<Item = Input> {
+        self.batch.drain(..count)
     }
 
     /// Waits for the next event, and updates the positions. Returns `None` after the last source.

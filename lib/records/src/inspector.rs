@@ -3,8 +3,8 @@
 use std::mem::discriminant;
 use std::sync::Arc;
 
-use kr_client::NewRecord;
 use kr_client::produce::partitioner::Partitioner;
+use kr_client::{BoxFuture, NewRecord};
 
 use crate::input::{Input, OtherEncoding};
 use crate::json::POSITION_FIELDS;
@@ -66,20 +66,22 @@ impl Inspector {
     }
 
     /// Returns the signs in these records, each with the index of its record.
-    pub async fn inspect(&mut self, inputs: impl Iterator<Item = &Input>) -> Vec<(usize, Sign)> {
-        let mut signs = Vec::new();
-        for (index, input) in inputs.enumerate() {
-            let Ok(record) = &input.record else { continue };
-            signs.extend(input.encoding.map(|encoding| (index, Sign::Encoding(encoding))));
-            self.find_misreadings(input, record, |sign| signs.push((index, sign)));
+    pub fn inspect<'a>(&'a mut self, inputs: &'a [Input]) -> BoxFuture<'a, Vec<(usize, Sign)>> {
+        Box::pin(async move {
+            let mut signs = Vec::new();
+            for (index, input) in inputs.iter().enumerate() {
+                let Ok(record) = &input.record else { continue };
+                signs.extend(input.encoding.map(|encoding| (index, Sign::Encoding(encoding))));
+                self.find_misreadings(input, record, |sign| signs.push((index, sign)));
 
-            // The registry is asked once for the keys and once for the values of a topic. `check` marks a field as checked.
-            while let Some(field) = self.advisor.unchecked(record, &input.notes.schemas) {
-                let warning = Box::pin(self.advisor.check(&record.topic, field)).await;
-                signs.extend(warning.map(|warning| (index, Sign::Schema(warning))));
+                // The registry is asked once for the keys and once for the values of a topic. `check` marks a field as checked.
+                while let Some(field) = self.advisor.unchecked(record, &input.notes.schemas) {
+                    let warning = Box::pin(self.advisor.check(&record.topic, field)).await;
+                    signs.extend(warning.map(|warning| (index, Sign::Schema(warning))));
+                }
             }
-        }
-        signs
+            signs
+        })
     }
 
     fn find_misreadings(&mut self, input: &Input, record: &NewRecord, mut report: impl FnMut(Sign)) {

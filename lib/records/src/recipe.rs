@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use kr_client::{Header, NewRecord};
 use kr_wire::ids::PartitionId;
 
@@ -115,8 +115,9 @@ impl Recipe {
             line.truncate(line.len() - 1);
         }
         if self.is_json {
-            let (record, notes) = json::read(&line, self.topic.as_ref())?;
-            return self.finish(record, notes);
+            let (mut record, mut notes) = json::read(&line, self.topic.as_ref())?;
+            self.finish(&mut record, &mut notes)?;
+            return Ok((record, notes));
         }
         if let Some(syntax) = &self.line_syntax {
             return self.of_fields(syntax.fields(line)?);
@@ -134,20 +135,23 @@ impl Recipe {
                         delimiter.escape_ascii()
                     ));
                 }
-                (Some(line.slice(..at)), line.slice(at + delimiter.len()..))
+                let key = line.split_to(at);
+                line.advance(delimiter.len());
+                (Some(key), line)
             }
         };
         self.of_fields(Fields { key, value: Some(value), ..Fields::default() })
     }
 
     /// Converts the fields of formatted input to a record.
+    #[inline]
     pub fn of_fields(&self, fields: Fields) -> Result<(NewRecord, LineNotes), String> {
         let topic = match (&self.topic, fields.topic) {
             (Some(topic), _) => Arc::clone(topic),
             (None, Some(topic)) => topic.into(),
             (None, None) => return Err("name a topic: `kr produce TOPIC`".to_owned()),
         };
-        let record = NewRecord {
+        let mut record = NewRecord {
             topic,
             partition: fields.partition.map(PartitionId),
             key: fields.key.or_else(|| self.key.clone()),
@@ -155,11 +159,13 @@ impl Recipe {
             headers: fields.headers,
             timestamp_ms: fields.timestamp_ms,
         };
-        self.finish(record, LineNotes::default())
+        let mut notes = LineNotes::default();
+        self.finish(&mut record, &mut notes)?;
+        Ok((record, notes))
     }
 
     /// Applies the options for all records, which override the input; headers are added.
-    fn finish(&self, mut record: NewRecord, mut notes: LineNotes) -> Result<(NewRecord, LineNotes), String> {
+    fn finish(&self, record: &mut NewRecord, notes: &mut LineNotes) -> Result<(), String> {
         if let Some(field) = &self.key_field {
             record.key = Some(field.key_of(record.value.as_deref())?);
             // The schema, and the partition of a consumed record, belong to the old key.
@@ -176,14 +182,14 @@ impl Recipe {
                 Ignored::Headers => record.headers.clear(),
             }
         }
-        record.headers.extend(self.headers.iter().cloned());
+        record.headers.extend_from_slice(&self.headers);
         record.partition = self.partition.or(record.partition);
         record.timestamp_ms = self.timestamp_ms.or(record.timestamp_ms);
         if self.empty_is_null {
-            record.key = record.key.filter(|key| !key.is_empty());
-            record.value = record.value.filter(|value| !value.is_empty());
+            record.key.take_if(|key| key.is_empty());
+            record.value.take_if(|value| value.is_empty());
         }
-        Ok((record, notes))
+        Ok(())
     }
 }
 

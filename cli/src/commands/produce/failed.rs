@@ -81,13 +81,15 @@ pub(super) fn save_error(error: SaveError) -> CliError {
 /// Returns the longest time for reading the input that is left after sending.
 pub(super) fn time_for_the_rest(args: &ProduceArgs, is_interrupted: bool, context: &Context) -> Duration {
     let is_typed = context.io.stdin_is_terminal && args.reads_stdin();
-    let has_only_files = input_paths(args).all(|path| path.is_file() || !path.exists())
-        && input_stream(args).is_none_or(|stdin| is_regular(&stdin));
+    let has_only_files = || {
+        input_paths(args).all(|path| path.is_file() || !path.exists())
+            && input_stream(args).is_none_or(|stdin| is_regular(&stdin))
+    };
     match &args.failed {
         None if is_interrupted && is_typed => Duration::ZERO,
         None => COUNTING_TIME,
         Some(_) if is_typed && args.files.len() <= 1 => COUNTING_TIME,
-        Some(_) if has_only_files => Duration::MAX,
+        Some(_) if has_only_files() => Duration::MAX,
         Some(_) => context.global.timeout.unwrap_or(PIPE_TIME),
     }
 }

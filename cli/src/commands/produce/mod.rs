@@ -402,6 +402,7 @@ fn delimiter(option: &str, text: &str) -> Result<Vec<u8>, CliError> {
 /// Runs `kr produce`: connects, sends the input, accounts for the input that was not sent, and prints the report.
 pub async fn run(mut args: ProduceArgs, context: &mut Context) -> Result<Exit, CliError> {
     signals::interrupt_on_hang_up();
+    kr_os::heap::keep_for_buffers();
     args.files = expand_wildcards(&args.files);
     args.encoding.stored = args.stored_format(context);
     console::apply(&mut args, context)?;

@@ -122,7 +122,7 @@ fn key_hint(deliveries: &Deliveries, has_stopped: bool, args: &ProduceArgs) -> O
         );
     }
 
-    let was_empty = !has_stopped && deliveries.written.is_empty() && deliveries.failures.is_empty();
+    let was_empty = !has_stopped && deliveries.acknowledged() == 0 && deliveries.failures.is_empty();
     (was_empty && args.key.is_some() && args.empty_is_null)
         .then_some("a tombstone needs an empty line as its input: `echo | kr produce TOPIC -k KEY -Z`")
 }
@@ -201,9 +201,9 @@ async fn record_report(deliveries: &Deliveries, mut limits: Option<SizeLimits>) 
             failures.push(Failure { kind, ..Failure::new("MORE", "", message) });
         }
     }
-    let items = deliveries.written.iter().map(|(key, written)| WrittenRecords {
-        topic: key.topic.to_string(),
-        partition: key.partition.0,
+    let items = deliveries.written().map(|(topic, partition, written)| WrittenRecords {
+        topic: topic.to_owned(),
+        partition: partition.0,
         records: written.records,
         first_offset: written.first_offset.map(|offset| offset.0),
         last_offset: written.last_offset.map(|offset| offset.0),

@@ -72,14 +72,14 @@ impl BatchReview {
 
     /// Reviews the received batch, and prints the findings that do not stop it. Nothing of a refused first batch is sent.
     pub async fn check(&mut self, inputs: &mut Inputs, context: &mut Context) -> Result<(), Refusal> {
-        let mut batch: Vec<&mut Input> = inputs.sendable().collect();
+        let batch = inputs.sendable();
         let is_first_batch = std::mem::take(&mut self.is_first_batch);
 
         let mut findings = Vec::new();
-        for (index, sign) in self.inspector.inspect(batch.iter().map(|input| &**input)).await {
+        for (index, sign) in self.inspector.inspect(batch).await {
             findings.extend(explain(sign, &batch[index].origin, context).map(|finding| (index, finding)));
         }
-        findings.extend(self.check_topics(&mut batch).await);
+        findings.extend(self.check_topics(batch).await);
         findings.retain(|(_, finding)| {
             !self.overridden.iter().any(|known| finding.kind == FindingType::Mistake(*known))
         });
@@ -94,7 +94,7 @@ impl BatchReview {
         let action = if is_first_batch { "write any record" } else { "write the rest" };
         let review = Review::from_findings(action.to_owned(), located.collect(), &overrides);
         if is_first_batch && first_refused.is_some() {
-            self.check_permission(&batch).await.map_err(|error| Refusal { sendable, error })?;
+            self.check_permission(batch).await.map_err(|error| Refusal { sendable, error })?;
         }
         change::enforce(context, &review).map_err(|error| Refusal { sendable, error })?;
 
@@ -107,17 +107,17 @@ impl BatchReview {
     }
 
     /// Fails if the user may not write the first record, because correcting the input would not help then.
-    async fn check_permission(&self, batch: &[&mut Input]) -> Result<(), CliError> {
+    async fn check_permission(&self, batch: &[Input]) -> Result<(), CliError> {
         let Some(record) = batch.iter().find_map(|input| input.record.as_ref().ok()) else { return Ok(()) };
         let denied =
             kr_ops::denied::topics(&self.client, &[&record.topic], AclOperation::Write, "write to").await;
         Ok(denied.into_iter().try_for_each(|(_, denial)| denial)?)
     }
 
-    async fn check_topics(&mut self, batch: &mut [&mut Input]) -> Vec<(usize, Finding)> {
+    async fn check_topics(&mut self, batch: &mut [Input]) -> Vec<(usize, Finding)> {
         let mut indexes = Vec::new();
         let mut records = Vec::new();
-        for (index, Input { record, notes, .. }) in batch.iter_mut().map(|input| &mut **input).enumerate() {
+        for (index, Input { record, notes, .. }) in batch.iter_mut().enumerate() {
             let Ok(record) = record else { continue };
             // A value alone fits every topic.
             if record.key.is_some() || record.partition.is_some() || record.timestamp_ms.is_some() {

@@ -8,7 +8,7 @@ use kr_wire::compression::{Codec, Limit};
 use kr_wire::ids::{Offset, PartitionId, ProducerId};
 use tokio::sync::mpsc;
 
-use super::delivery::DeliverySender;
+use super::delivery::Tickets;
 use crate::admin::TopicPartition;
 use crate::error::Error;
 
@@ -74,11 +74,19 @@ pub struct Ack {
     pub offset: Option<Offset>,
 }
 
+impl Ack {
+    /// Returns the position of the record that is this far behind in the same batch.
+    #[inline]
+    pub(super) fn after(self, distance: i64) -> Self {
+        Self { offset: self.offset.map(|offset| offset + distance), ..self }
+    }
+}
+
 /// Receivers of the result of a batch.
 #[derive(Debug)]
 pub(super) enum Receivers {
-    /// One for each record.
-    Records(Vec<DeliverySender>),
+    /// Tickets of all records, in their order.
+    Records(Vec<Tickets>),
     /// One for all records.
     Batch(TopicPartition, mpsc::UnboundedSender<BatchResult>),
 }
@@ -154,7 +162,10 @@ impl Batch {
         let bytes = self.encode(sequence.map(|first| first.after(at)), &|index| index >= at).ok()?;
         self.bytes = self.encode(sequence, &|index| index < at).ok()?;
         let receivers = match &mut self.receivers {
-            Receivers::Records(tickets) => Receivers::Records(tickets.split_off(at)),
+            Receivers::Records(tickets) => {
+                *tickets = tickets.drain(..).flat_map(Tickets::into_singles).collect();
+                Receivers::Records(tickets.split_off(at))
+            }
             Receivers::Batch(partition, results) => Receivers::Batch(partition.clone(), results.clone()),
         };
         Some(Self { bytes, receivers })
@@ -166,9 +177,9 @@ impl Batch {
         let bytes = has_others.then(|| self.encode(self.sequence(), &|at| error_at(at).is_none()));
         let Receivers::Records(tickets) = self.receivers else { return Some(self) };
         let mut others = Vec::new();
-        for (at, ticket) in tickets.into_iter().enumerate() {
+        for (at, ticket) in tickets.into_iter().flat_map(Tickets::into_singles).enumerate() {
             match error_at(at) {
-                Some(error) => ticket.send(Err(error)),
+                Some(error) => ticket.fail(&error),
                 None => others.push(ticket),
             }
         }
@@ -179,13 +190,12 @@ impl Batch {
     pub fn finish(self, result: Result<(PartitionId, Option<Offset>), Arc<Error>>) {
         let count = self.count();
         match self.receivers {
-            Receivers::Records(tickets) => {
-                for (at, ticket) in (0i64..).zip(tickets) {
-                    let ack = |(partition, base): (_, Option<Offset>)| Ack {
-                        partition,
-                        offset: base.map(|base| base + at),
-                    };
-                    ticket.send(result.clone().map(ack));
+            Receivers::Records(all) => {
+                let mut next = result.map(|(partition, offset)| Ack { partition, offset });
+                for tickets in all {
+                    let count = tickets.count() as i64;
+                    tickets.send(&next);
+                    next = next.map(|ack| ack.after(count));
                 }
             }
             Receivers::Batch(partition, results) => {

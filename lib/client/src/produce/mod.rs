@@ -10,6 +10,7 @@ mod batch;
 mod delivery;
 mod partition;
 pub mod partitioner;
+mod pending;
 mod request;
 mod sender;
 mod spread;
@@ -21,7 +22,6 @@ use std::time::Duration;
 
 use kr_wire::compression::Codec;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
-use tokio::time::Instant;
 
 use crate::Client;
 use crate::admin::TopicPartition;
@@ -30,19 +30,16 @@ use crate::pool::ConnectionUse;
 use crate::records::NewRecord;
 use crate::routing::Route;
 
-use delivery::{DeliverySender, SharedResults};
 use partitioner::Partitioner;
+use pending::PendingRecords;
 use transaction::TransactionState;
 
 pub use batch::{Ack, BatchResult, EncodedBatch, Sequence};
-pub use delivery::Delivery;
+pub use delivery::{Delivery, Receipt, RecordResult};
 pub use transaction::Transaction;
 
 /// Maximum number of commands that wait for the task.
 const QUEUE: usize = 8192;
-
-/// Number of records after which a reservation allocates room for all that are likely to fit.
-const FEW_RECORDS: usize = 16;
 
 /// Replicas that must acknowledge a batch.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -108,59 +105,33 @@ impl Default for ProducerOptions {
     }
 }
 
-/// Record that is not acknowledged, with the channel for its result.
-#[derive(Debug)]
-struct PendingRecord {
-    record: NewRecord,
-    ticket: DeliverySender,
-    /// Time at which it was passed to the producer.
-    since: Instant,
-}
-
 #[derive(Debug)]
 enum Command {
-    Send(Vec<PendingRecord>),
+    Send(PendingRecords),
     SendBatch(EncodedBatch),
     Flush(oneshot::Sender<()>),
     Abandon(oneshot::Sender<()>),
 }
 
-/// Room in the buffer of a producer. It gets the records when this is dropped, so do that before you wait for their results.
+/// Room in the buffer of a producer.
 #[derive(Debug)]
 pub struct Reservation {
-    records: Vec<PendingRecord>,
-    used_bytes: usize,
-    results: SharedResults,
     share: OwnedSemaphorePermit,
-    slot: Option<mpsc::OwnedPermit<Command>>,
-    since: Instant,
+    slot: mpsc::OwnedPermit<Command>,
 }
 
 impl Reservation {
-    /// Returns true if a record of this size fits.
-    pub fn has_room(&self, bytes: usize) -> bool {
-        self.used_bytes + bytes <= self.share.num_permits()
+    /// Returns the size of the records that fit.
+    pub fn bytes(&self) -> usize {
+        self.share.num_permits()
     }
 
-    /// Adds a record.
-    pub fn push(&mut self, record: NewRecord) -> Delivery {
-        let (ticket, delivery) = self.results.channel(self.records.len());
-        self.used_bytes += record.size();
-        if self.records.len() == FEW_RECORDS {
-            self.records.reserve_exact(self.share.num_permits() * FEW_RECORDS / self.used_bytes.max(1));
-        }
-        self.records.push(PendingRecord { record, ticket, since: self.since });
-        delivery
-    }
-}
-
-impl Drop for Reservation {
-    fn drop(&mut self) {
-        let used = self.share.split(self.used_bytes.min(self.share.num_permits()));
-        self.results.seal(self.records.len(), used);
-        if let Some(slot) = self.slot.take() {
-            slot.send(Command::Send(std::mem::take(&mut self.records)));
-        }
+    /// Passes records to the producer, and frees the room that they do not need.
+    pub fn send(mut self, records: Vec<NewRecord>) -> Receipt {
+        let used_bytes = records.iter().map(NewRecord::size).sum::<usize>().min(self.bytes());
+        let (pending, receipt) = PendingRecords::new(records, self.share.split(used_bytes));
+        self.slot.send(Command::Send(pending));
+        receipt
     }
 }
 
@@ -188,7 +159,7 @@ impl Producer {
 
     /// Passes a record to the producer. Waits while the buffer is full.
     pub async fn send(&self, record: NewRecord) -> Result<Delivery, Error> {
-        Ok(self.reserve(record.size()).await?.push(record))
+        Ok(self.reserve(record.size()).await?.send(vec![record]).delivery(0))
     }
 
     /// Waits for room in the buffer. For many small records, this is much faster than [`Producer::send`].
@@ -197,15 +168,8 @@ impl Producer {
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(self.buffer_bytes);
         let closed = || Error::Closed("the producer");
         let share = Arc::clone(&self.buffer).acquire_many_owned(bytes).await.map_err(|_| closed())?;
-        let slot = Some(self.commands.clone().reserve_owned().await.map_err(|_| closed())?);
-        Ok(Reservation {
-            records: Vec::new(),
-            used_bytes: 0,
-            results: SharedResults::default(),
-            share,
-            slot,
-            since: Instant::now(),
-        })
+        let slot = self.commands.clone().reserve_owned().await.map_err(|_| closed())?;
+        Ok(Reservation { share, slot })
     }
 
     /// Passes a batch to a producer without a transaction. Its partition must get no single records.

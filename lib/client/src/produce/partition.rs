@@ -19,8 +19,8 @@ use kr_wire::compression::Codec;
 use kr_wire::ids::{Offset, PartitionId, ProducerId};
 use tokio::time::Instant;
 
-use super::PendingRecord;
 use super::batch::{Batch, Receivers, Sequence, builder};
+use super::pending::PendingRecords;
 use super::request::FailedAttempt;
 use crate::error::Error;
 use crate::records::NewRecord;
@@ -91,7 +91,7 @@ impl QueuedBatch {
 /// Queue of one partition.
 #[derive(Debug, Default)]
 pub(super) struct PartitionQueue {
-    waiting: VecDeque<PendingRecord>,
+    waiting: VecDeque<PendingRecords>,
     waiting_bytes: usize,
     oldest: Option<Instant>,
     batches: VecDeque<QueuedBatch>,
@@ -126,9 +126,9 @@ pub(super) struct BatchRules {
 }
 
 impl PartitionQueue {
-    /// Adds a record.
-    pub fn push(&mut self, pending: PendingRecord, now: Instant) {
-        self.waiting_bytes += pending.record.size();
+    /// Adds records.
+    pub fn push(&mut self, pending: PendingRecords, now: Instant) {
+        self.waiting_bytes += pending.bytes();
         self.oldest.get_or_insert(now);
         self.waiting.push_back(pending);
     }
@@ -235,17 +235,24 @@ impl PartitionQueue {
         let max_bytes = self.max_bytes.unwrap_or(usize::MAX).min(rules.max_bytes).min(rules.fitting_bytes);
         let mut builder = builder(rules.codec, self.sequence_at(self.batches.len()), rules.is_transactional);
         builder.reserve(self.waiting_bytes.min(max_bytes));
-        let mut count = 0;
-        for PendingRecord { record, .. } in &self.waiting {
-            let size = record.size();
-            if !builder.is_empty() && builder.size() + size > max_bytes {
+        let mut tickets = Vec::new();
+        while let Some(pending) = self.waiting.front_mut() {
+            let mut count = 0;
+            for record in pending.records() {
+                let size = record.size();
+                if !builder.is_empty() && builder.size() + size > max_bytes {
+                    break;
+                }
+                self.waiting_bytes -= size;
+                append(&mut builder, record, rules.wall_ms);
+                count += 1;
+            }
+            if count < pending.tickets.count() {
+                tickets.push(pending.tickets.take_front(count));
                 break;
             }
-            self.waiting_bytes = self.waiting_bytes.saturating_sub(size);
-            append(&mut builder, record, rules.wall_ms);
-            count += 1;
+            tickets.extend(self.waiting.pop_front().map(|pending| pending.tickets));
         }
-        let tickets = self.waiting.drain(..count).map(|pending| pending.ticket).collect();
         self.oldest = (!self.waiting.is_empty()).then(Instant::now);
         let batch = Batch { bytes: builder.build(), receivers: Receivers::Records(tickets) };
         self.batches.push_back(QueuedBatch::new(batch, since));
@@ -330,9 +337,11 @@ impl PartitionQueue {
 
     /// Returns the time at which the next record fails without an acknowledgement, or `None` while a batch is in flight.
     pub fn expires_at(&self, delivery_timeout: Duration) -> Option<Instant> {
+        if self.is_in_flight() {
+            return None;
+        }
         let of_waiting = || Some(self.clock_start(self.waiting.front()?.since));
-        let since = self.head().map(|head| head.since).or_else(of_waiting)?;
-        (!self.is_in_flight()).then(|| since + delivery_timeout)
+        Some(self.head().map(|head| head.since).or_else(of_waiting)? + delivery_timeout)
     }
 
     /// Fails the waiting records whose delivery timeout has passed.
@@ -340,9 +349,9 @@ impl PartitionQueue {
         while let Some(next) = self.waiting.front()
             && self.clock_start(next.since) + delivery_timeout <= now
         {
-            self.waiting_bytes = self.waiting_bytes.saturating_sub(next.record.size());
+            self.waiting_bytes -= next.bytes();
             if let Some(pending) = self.waiting.pop_front() {
-                pending.ticket.send(Err(Arc::clone(error)));
+                pending.tickets.fail(error);
             }
         }
         if self.waiting.is_empty() {
@@ -355,23 +364,24 @@ impl PartitionQueue {
         self.waiting_bytes = 0;
         self.oldest = None;
         for pending in self.waiting.drain(..) {
-            pending.ticket.send(Err(Arc::clone(error)));
+            pending.tickets.fail(error);
         }
     }
 }
 
 /// Adds a record to a batch. `wall_ms` is the timestamp of a record that has none.
 fn append(builder: &mut BatchBuilder, record: &NewRecord, wall_ms: i64) {
+    let timestamp_ms = record.timestamp_ms.unwrap_or(wall_ms);
+    let (key, value) = (record.key.as_deref(), record.value.as_deref());
+    if record.headers.is_empty() {
+        return builder.push(timestamp_ms, key, value, &[]);
+    }
+
     // Brokers reject a header whose name is not UTF-8, so its invalid bytes are replaced, as Java does.
     let names = Vec::from_iter(record.headers.iter().map(|header| String::from_utf8_lossy(&header.key)));
     let values = record.headers.iter().map(|header| header.value.as_deref());
     let headers: Vec<(&str, Option<&[u8]>)> = names.iter().map(AsRef::as_ref).zip(values).collect();
-    builder.push(
-        record.timestamp_ms.unwrap_or(wall_ms),
-        record.key.as_deref(),
-        record.value.as_deref(),
-        &headers,
-    );
+    builder.push(timestamp_ms, key, value, &headers);
 }
 
 #[cfg(test)]

@@ -20,10 +20,11 @@ use tokio::time::Instant;
 
 use super::batch::{Batch, EncodedBatch, Receivers};
 use super::partition::{Identity, PartitionQueue};
+use super::pending::PendingRecords;
 use super::request::{FailedAttempt, LeaderConnection, ProduceResults, identify};
 use super::spread::KeylessPartitioner;
 use super::transaction::{TransactionState, add_partitions};
-use super::{Command, PendingRecord, ProducerOptions};
+use super::{Command, ProducerOptions};
 use crate::Client;
 use crate::admin::TopicPartition;
 use crate::attempt::Attempt;
@@ -57,7 +58,7 @@ enum RequestResult {
 /// State of a topic.
 struct TopicState {
     /// Records that wait until the number of partitions is known.
-    unassigned: Vec<PendingRecord>,
+    unassigned: Vec<PendingRecords>,
     /// Number of failed attempts to get the metadata.
     attempts: u32,
     /// Selects partitions for records without a key.
@@ -188,20 +189,16 @@ impl Sender {
         }
     }
 
-    fn enqueue(&mut self, records: Vec<PendingRecord>, now: Instant) {
-        let mut rest = records.into_iter();
-        while let Some(first) = rest.as_slice().first() {
-            let name = Arc::clone(&first.record.topic);
-            let count =
-                rest.as_slice().iter().take_while(|next| Arc::ptr_eq(&next.record.topic, &name)).count();
-            self.enqueue_for(name, rest.by_ref().take(count), now);
+    fn enqueue(&mut self, mut pending: PendingRecords, now: Instant) {
+        while let Some((topic, records)) = pending.take_first_topic() {
+            self.enqueue_for(topic, records, now);
         }
     }
 
     /// Adds records of one topic to the queues of their partitions, or lets them wait for its metadata.
-    fn enqueue_for(&mut self, name: Arc<str>, records: impl Iterator<Item = PendingRecord>, now: Instant) {
+    fn enqueue_for(&mut self, name: Arc<str>, pending: PendingRecords, now: Instant) {
         if let Some(error) = &self.fatal_error {
-            return records.for_each(|pending| pending.ticket.send(Err(Arc::clone(error))));
+            return pending.tickets.fail(error);
         }
 
         let count = self.client.view().topic(&name).map_or(0, |topic| topic.partitions.len());
@@ -211,37 +208,25 @@ impl Sender {
         let topic = self.topics.entry(Arc::clone(&name)).or_default();
         // The metadata can arrive before the task that asked for it ends, and a record must not overtake waiting ones.
         if count == 0 || !topic.unassigned.is_empty() {
-            topic.unassigned.extend(records);
+            topic.unassigned.push(pending);
             return self.want_metadata(name, Duration::ZERO);
         }
 
-        // Successive records often have the same partition, so keeping its queue saves a lookup.
-        let mut last: Option<(_, &mut PartitionQueue)> = None;
-        for pending in records {
-            let record = &pending.record;
+        let by_partition = pending.split_by(|record| {
             let of_key = || self.options.partitioner.by_key(record.key.as_ref()?, count);
             let has_leader = |id| self.client.view().leader(&name, id).is_some();
-            let partition = record
-                .partition
-                .or_else(of_key)
-                .unwrap_or_else(|| topic.spread.select(record.size(), count, has_leader));
-            if !(0..count).contains(&partition.0) {
-                let what = format!("write to {name}-{partition}");
-                let error = Error::broker(what, ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None);
-                pending.ticket.send(Err(Arc::new(error)));
-                continue;
+            let without_key = || topic.spread.select(record.size(), count, has_leader);
+            record.partition.or_else(of_key).unwrap_or_else(without_key)
+        });
+        for (partition, pending) in by_partition {
+            let key = TopicPartition::new(Arc::clone(&name), partition);
+            if (0..count).contains(&partition.0) {
+                activate(&mut self.partitions, &mut self.idle, key).push(pending, now);
+            } else {
+                let error =
+                    Error::broker(format!("write to {key}"), ErrorCode::UNKNOWN_TOPIC_OR_PARTITION, None);
+                pending.tickets.fail(&Arc::new(error));
             }
-
-            let queue = match last {
-                Some((id, queue)) if id == partition => queue,
-                _ => activate(
-                    &mut self.partitions,
-                    &mut self.idle,
-                    TopicPartition::new(Arc::clone(&name), partition),
-                ),
-            };
-            queue.push(pending, now);
-            last = Some((partition, queue));
         }
     }
 
@@ -387,7 +372,7 @@ impl Sender {
             queue.fail_waiting(error);
         }
         for pending in self.topics.values_mut().flat_map(|topic| std::mem::take(&mut topic.unassigned)) {
-            pending.ticket.send(Err(Arc::clone(error)));
+            pending.tickets.fail(error);
         }
         self.update_waiters();
     }
@@ -492,8 +477,9 @@ impl Sender {
             let is_known = self.client.view().topic(name).is_some();
             if is_known {
                 topic.attempts = 0;
-                let waiting = std::mem::take(&mut topic.unassigned);
-                self.enqueue(waiting, Instant::now());
+                for pending in std::mem::take(&mut topic.unassigned) {
+                    self.enqueue_for(Arc::clone(name), pending, Instant::now());
+                }
                 continue;
             }
 
@@ -518,7 +504,7 @@ impl Sender {
     fn give_up_topic(&mut self, name: &Arc<str>, error: &Arc<Error>) {
         if let Some(topic) = self.topics.remove(name) {
             for pending in topic.unassigned {
-                pending.ticket.send(Err(Arc::clone(error)));
+                pending.tickets.fail(error);
             }
         }
         self.fail_all(error, Some(name));

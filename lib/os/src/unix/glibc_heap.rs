@@ -37,10 +37,15 @@ const REGULAR_INTERVAL: Duration = Duration::from_secs(20);
 /// CPU time per interval, in microseconds, below which the process is idle. A busy one would need the memory again.
 const IDLE_CPU_MICROS: c_long = 100_000;
 
-/// Releases free memory whenever the process becomes idle, until `owner` is dropped.
-pub(crate) async fn trim_when_idle<T>(owner: Weak<T>) {
+/// Keeps freed buffers in the heap. glibc would return them to the system, and each page would then fault again.
+pub(crate) fn keep_for_buffers() {
     mallopt(M_MMAP_THRESHOLD, MAPPED_BYTES);
     mallopt(M_TRIM_THRESHOLD, KEPT_BYTES);
+}
+
+/// Releases free memory whenever the process becomes idle, until `owner` is dropped.
+pub(crate) async fn trim_when_idle<T>(owner: Weak<T>) {
+    keep_for_buffers();
     let mut idle_intervals = 0_u64;
     while owner.strong_count() > 0 {
         let before = clock();

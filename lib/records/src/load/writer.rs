@@ -178,11 +178,13 @@ impl Run {
     }
 
     /// Passes the records that are due to the producer, as far as they fit.
-    fn fill(&mut self, mut room: Reservation, now: Instant) {
+    fn fill(&mut self, room: Reservation, now: Instant) {
         self.turn = (self.turn + 1) % self.load.partitions;
         let partitions = i32::try_from(self.load.partitions).unwrap_or(i32::MAX);
         let turn = PartitionId(i32::try_from(self.turn).unwrap_or(0));
 
+        let (mut records, mut notes) = (Vec::new(), Vec::new());
+        let mut used_bytes = 0;
         loop {
             let planned = self.planned().unwrap_or(now);
             let mut record = std::mem::replace(&mut self.next, self.load.generator.record(&self.load.topic));
@@ -197,12 +199,20 @@ impl Run {
                 [&record.key, &record.value].into_iter().flatten().map(|data| data.len() as u64).sum();
             self.sent.records += 1;
             self.sent.bytes += bytes;
-            self.in_flight.push(partition.0 as usize, room.push(record), Sent { planned, bytes });
+            used_bytes += record.size();
+            records.push(record);
+            notes.push((partition.0 as usize, Sent { planned, bytes }));
 
             let is_next_due = self.planned().is_none_or(|planned| planned <= now);
-            if !is_next_due || !room.has_room(self.next.size()) || self.load.limits.is_reached(&self.sent) {
-                return;
+            let has_room = used_bytes + self.next.size() <= room.bytes();
+            if !is_next_due || !has_room || self.load.limits.is_reached(&self.sent) {
+                break;
             }
+        }
+
+        let receipt = room.send(records);
+        for (position, (partition, sent)) in notes.into_iter().enumerate() {
+            self.in_flight.push(partition, receipt.delivery(position), sent);
         }
     }
 

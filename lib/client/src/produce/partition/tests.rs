@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kr_wire::batch::BatchHeader;
 use kr_wire::error_code::ErrorCode;
 
-use super::super::{Delivery, SharedResults};
+use super::super::Delivery;
 use super::recovery::SEQUENCE_RETRIES;
 use super::*;
 
@@ -41,12 +41,10 @@ fn failure(code: ErrorCode) -> FailedAttempt {
     FailedAttempt::of_request(Error::broker("write", code, None))
 }
 
-fn pending(value: &'static str) -> (PendingRecord, Delivery) {
-    let results = SharedResults::default();
-    let (ticket, answer) = results.channel(0);
-    results.seal(1, None);
+fn pending(value: &'static str) -> (PendingRecords, Delivery) {
     let record = NewRecord { value: Some(Bytes::from_static(value.as_bytes())), ..NewRecord::default() };
-    (PendingRecord { record, ticket, since: Instant::now() }, answer)
+    let (pending, receipt) = PendingRecords::new(vec![record], None);
+    (pending, receipt.delivery(0))
 }
 
 fn rules(identity: Option<Identity>) -> BatchRules {
@@ -430,4 +428,27 @@ fn batch_is_split_with_every_codec() {
         assert!(queue.split(), "{codec:?}");
         assert_eq!(next_batch(&mut queue, &rules), (0, Some(1), 1));
     }
+}
+
+#[test]
+fn records_that_were_passed_together_get_their_own_offsets_in_split_batches() {
+    let record =
+        NewRecord { value: Some(Bytes::from_static(b"twenty bytes of text")), ..NewRecord::default() };
+    let (mut queue, now) = (PartitionQueue::default(), Instant::now());
+    let receipts = [7, 6].map(|count| {
+        let (pending, receipt) = PendingRecords::new(vec![record.clone(); count], None);
+        queue.push(pending, now);
+        (receipt, count)
+    });
+    queue.send(&rules(None)).unwrap();
+    assert!(queue.rejected().split());
+
+    let mut next = Offset::ZERO;
+    while let Some(batch) = queue.send(&rules(None)) {
+        queue.acknowledge(Some(next), now);
+        next = next + i64::from(BatchHeader::parse(&batch).unwrap().count);
+    }
+    let deliveries = receipts.iter().flat_map(|(receipt, count)| (0..*count).map(|at| receipt.delivery(at)));
+    let offsets = deliveries.map(|mut delivery| delivery.try_result().unwrap().unwrap().offset.unwrap().0);
+    assert_eq!(Vec::from_iter(offsets), Vec::from_iter(0..13));
 }

@@ -6,7 +6,7 @@ use kr_wire::api::ApiKey;
 use kr_wire::error_code::ErrorCode;
 use tokio::time::Instant;
 
-use super::super::PendingRecord;
+use super::super::pending::PendingRecords;
 use super::Sender;
 use crate::error::Error;
 
@@ -81,7 +81,7 @@ impl Sender {
     /// Fails the expired records that still wait for the metadata of their topic. Returns the last of their errors.
     fn expire_unassigned(&mut self, now: Instant) -> Option<Arc<Error>> {
         let limit = self.options.delivery_timeout;
-        let is_expired = |pending: &PendingRecord| pending.since + limit <= now;
+        let is_expired = |pending: &PendingRecords| pending.since + limit <= now;
 
         let mut last_error = None;
         for (name, topic) in &mut self.topics {
@@ -95,7 +95,7 @@ impl Sender {
                     source,
                     is_unsent: false,
                 })));
-                pending.ticket.send(Err(Arc::clone(&error)));
+                pending.tickets.fail(&error);
                 last_error = Some(error);
             }
         }
