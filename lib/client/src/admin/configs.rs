@@ -187,16 +187,17 @@ impl Client {
         detail: ConfigDetail<'_>,
     ) -> Result<ConfigResult<Vec<ConfigEntry>>, Error> {
         let keys = detail.keys.map(|keys| Vec::from_iter(keys.iter().map(|key| wire_text(key))));
-        let detail =
-            ConfigDetail { synonyms: detail.synonyms, documentation: detail.documentation, keys: None };
         let mut described = BTreeMap::new();
         for requests in by_route(targets).chunks(REQUESTS_AT_ONCE) {
             let asked = requests.iter().map(|(route, targets)| {
                 let client = self.clone();
                 let route = *route;
                 let targets = Vec::from_iter(targets.iter().copied().cloned());
-                let keys = keys.clone();
-                async move { client.describe_configs_at(route, targets, keys, detail).await }
+                let request = DescribeConfigsRequest::default()
+                    .with_resources(targets.iter().map(|target| resource(target, keys.clone())).collect())
+                    .with_include_synonyms(detail.synonyms)
+                    .with_include_documentation(detail.documentation);
+                async move { client.describe_configs_at(route, targets, request).await }
             });
             for answer in all_results(asked.collect()).await {
                 described.extend(answer?);
@@ -217,20 +218,14 @@ impl Client {
         &self,
         route: Route<'_>,
         targets: Vec<ConfigTarget>,
-        keys: Option<Vec<StrBytes>>,
-        detail: ConfigDetail<'_>,
+        request: DescribeConfigsRequest,
     ) -> Result<ConfigResult<Vec<ConfigEntry>>, Error> {
         let what = match targets.as_slice() {
             [one] => format!("describe the configs of {one}"),
             many => format!("describe the configs of {} resources", many.len()),
         };
-        let resources: Vec<DescribeConfigsResource> =
-            targets.iter().map(|target| resource(target, keys.clone())).collect();
         let build = |version| {
-            DescribeConfigsRequest::default()
-                .with_resources(resources.clone())
-                .with_include_synonyms(detail.synonyms)
-                .with_include_documentation(detail.documentation && version >= 3)
+            request.clone().with_include_documentation(request.include_documentation && version >= 3)
         };
 
         // Temporary errors are retried only if there is a single resource.
