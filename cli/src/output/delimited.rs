@@ -150,6 +150,8 @@ mod tests {
     use schemars::JsonSchema;
 
     use super::*;
+    use crate::output::arranged_items::ArrangedItems;
+    use crate::output::options::SortOrder;
     use crate::output::{Item, Page};
 
     #[derive(Serialize, JsonSchema)]
@@ -175,7 +177,15 @@ mod tests {
 
     fn csv<const IS_BULK: bool>(values: Vec<Values>) -> Vec<u8> {
         let row = |(name, number, list, nested)| Row::<IS_BULK> { name, number, list, nested };
-        text(&Vec::from_iter(values.into_iter().map(row)), b',', &ViewOptions::default()).unwrap()
+        let items = Vec::from_iter(values.into_iter().map(row));
+        let sort = Some(SortOrder { column: "number".to_owned(), is_descending: true });
+        let columns = vec!["nested.a".to_owned(), "name".to_owned()];
+        let arranged = ArrangedItems::of(&items, &ViewOptions { columns, sort, ..ViewOptions::default() });
+        [
+            text(&items, b',', &ViewOptions::default()).unwrap(),
+            serde_json::to_vec(&arranged.unwrap()).unwrap(),
+        ]
+        .concat()
     }
 
     proptest! {

@@ -20,7 +20,7 @@ use crate::error::CliError;
 pub(super) struct ItemFields {
     /// Fields that an item can have, in the order of declaration.
     pub(super) names: Vec<String>,
-    /// One JSON value for each item.
+    /// One JSON value for each item. After [`Self::named_by`], it lacks the fields that are not needed.
     pub(super) items: Vec<Value>,
     /// Those of the names that are columns of a table. Their values are text for people, such as `1.20 KiB`.
     headings: Vec<String>,
@@ -35,6 +35,43 @@ impl ItemFields {
     /// Serialises the items.
     pub(super) fn of(items: &dyn AnyItems) -> Result<Self, CliError> {
         Self::of_values(&items.schema(), (0..items.count()).map(|index| items.value(index)).collect())
+    }
+
+    /// Like [`Self::of`], but keeps only the values that `--columns` and `--sort-by` may refer to.
+    pub(super) fn named_by(items: &dyn AnyItems, view: &ViewOptions) -> Result<Self, CliError> {
+        let wanted = view.columns.iter().chain(view.sort.as_ref().map(|sort| &sort.column));
+        let starts = Vec::from_iter(wanted.map(|name| normal(name.split('.').next().unwrap_or(name))));
+        // A name may lack a unit, or have a fallback such as `lag_at_least`.
+        let is_needed = |name: &String| starts.iter().any(|start| normal(name).starts_with(start));
+
+        let mut names = declared(&items.schema());
+        let mut needed = Vec::from_iter(names.iter().filter(|name| is_needed(name)).cloned());
+        let mut values = Vec::with_capacity(items.count());
+        if let Some(lines) = items.bulk_fields() {
+            let lines = lines.map_err(CliError::json)?;
+            let mut texts = lines.split(|byte| *byte == b'\n').skip(2).step_by(2);
+            for _ in 0..items.count() {
+                let fields = names.iter().zip(&mut texts).filter(|(name, _)| needed.contains(name));
+                let fields = fields.map(|(name, text)| Ok((name.clone(), serde_json::from_slice(text)?)));
+                values.push(Value::Object(fields.collect::<Result<_, _>>().map_err(CliError::json)?));
+            }
+            return Ok(Self { names, items: values, headings: Vec::new() });
+        }
+
+        for index in 0..items.count() {
+            let mut item = items.value(index).map_err(CliError::json)?;
+            if let Value::Object(fields) = &mut item {
+                for name in fields.keys() {
+                    if !names.contains(name) {
+                        names.push(name.clone());
+                        needed.extend(is_needed(name).then(|| name.clone()));
+                    }
+                }
+                *fields = needed.iter().filter_map(|name| fields.swap_remove_entry(name)).collect();
+            }
+            values.push(item);
+        }
+        Ok(Self { names, items: values, headings: Vec::new() })
     }
 
     /// Returns the rows of CSV: those that the command defines, or the items if it defines none or if `--columns` names a

@@ -7,7 +7,6 @@ use kr_ops::report::{Failure, Report};
 use kr_ops::review::row::ReviewRow;
 use schemars::Schema;
 use schemars::generate::SchemaSettings;
-use serde::ser::{Error as _, Serialize, Serializer};
 use serde_json::Value;
 
 use super::answer::Answer;
@@ -139,18 +138,6 @@ impl AnyItems for TargetedItems<'_> {
 
     fn schema(&self) -> Schema {
         self.report.items.schema()
-    }
-}
-
-/// Serialises the items one by one, so that a long list is never held in memory as JSON values.
-impl Serialize for &dyn AnyItems {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        use serde::ser::SerializeSeq;
-        let mut items = serializer.serialize_seq(Some(self.count()))?;
-        for index in 0..self.count() {
-            items.serialize_element(&self.value(index).map_err(S::Error::custom)?)?;
-        }
-        items.end()
     }
 }
 

@@ -6,6 +6,7 @@
 
 pub(crate) mod answer;
 mod arrange;
+mod arranged_items;
 pub(crate) mod change_summary;
 mod columns;
 pub(crate) mod condition;

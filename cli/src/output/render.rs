@@ -4,6 +4,8 @@
 //! works with [`AnyItems`], which hides the type of the items: the formats are compiled once, not for each of the 120
 //! item types.
 
+use std::borrow::Cow;
+
 use kr_text::message::Level;
 use kr_text::names;
 use kr_text::yaml::{self, Layout};
@@ -11,6 +13,7 @@ use minijinja::value::{Kwargs, StringInput};
 use serde_json::Value;
 
 use super::arrange::{self, arrange};
+use super::arranged_items::{ArrangedItems, order};
 use super::change_summary::ChangeSummary;
 use super::escape::escape;
 use super::fields::{ItemFields, value_as_text};
@@ -18,6 +21,7 @@ use super::items::{AnyItems, AnyReport};
 use super::options::{Format, ViewOptions};
 use super::{Page, Table, delimited, json, markdown, sort};
 use crate::error::CliError;
+use crate::process::discard::discard;
 
 /// Properties of the output destination.
 #[derive(Clone, Copy, Debug, Default)]
@@ -39,41 +43,59 @@ pub(crate) fn render(
     destination: Destination<'_>,
 ) -> Result<Vec<u8>, CliError> {
     let view = &sort::with_whole_heading(report.items, view)?;
-    let document_value = || {
-        let items = arranged(report.items, view)?.items;
-        json::value(&report, &items, destination.context).map_err(CliError::json)
-    };
+    let arranged = || ArrangedItems::of(report.items, view);
 
     match view.format {
         Format::Table | Format::Wide => page(report, view, destination).map(String::into_bytes),
         Format::Name => Ok(name_lines(report.items, view)?.into_bytes()),
-        // Without columns or an order, the items are serialised directly.
-        Format::Json if view.columns.is_empty() && view.sort.is_none() => {
-            let bulk = report.items.bulk_document(&report, destination.context);
-            bulk.unwrap_or_else(|| json::document(&report, report.items, destination.context))
-                .map_err(CliError::json)
-        }
         Format::Json => {
-            let items = arranged(report.items, view)?.items;
-            json::document(&report, &items, destination.context).map_err(CliError::json)
+            let is_arranged = !view.columns.is_empty() || view.sort.is_some();
+            match (!is_arranged).then(|| report.items.bulk_document(&report, destination.context)).flatten() {
+                Some(document) => document,
+                None => json::document(&report, arranged()?, destination.context),
+            }
+            .map_err(CliError::json)
         }
-        Format::Jsonl => {
-            let fields = arranged(report.items, view)?;
-            fields
-                .items
-                .iter()
-                .map(|item| json::line(item).map_err(CliError::json))
-                .collect::<Result<Vec<_>, _>>()
-                .map(|lines| lines.concat())
-        }
+        Format::Jsonl => arranged()?.values().try_fold(Vec::new(), |mut lines, item| {
+            lines.extend(json::line(&*item?).map_err(CliError::json)?);
+            Ok(lines)
+        }),
         Format::Csv => delimited::text(report.items, b',', view),
         Format::Tsv => delimited::text(report.items, b'\t', view),
         Format::Prometheus => Err(CliError::usage("-o prometheus does not work with these options")),
         Format::Markdown => Ok(comment(report).into_bytes()),
-        Format::Template => template(&arranged(report.items, view)?, &view.text),
-        Format::Yaml => Ok(yaml::to_string(&document_value()?, Layout::Output).into_bytes()),
-        Format::JsonPath => path(&document_value()?, &view.text),
+        Format::Template => template(&arranged()?, &view.text),
+        Format::Yaml => yaml_document(&envelope(report, destination)?, &arranged()?).map(String::into_bytes),
+        Format::JsonPath => {
+            let mut document = envelope(report, destination)?;
+            document["items"] =
+                arranged()?.values().map(|item| item.map(Cow::into_owned)).collect::<Result<_, _>>()?;
+            let text = path(&document, &view.text);
+            discard(document);
+            text
+        }
     }
+}
+
+/// Returns the document without its items.
+fn envelope(report: AnyReport<'_>, destination: Destination<'_>) -> Result<Value, CliError> {
+    json::value(&report, [(); 0], destination.context).map_err(CliError::json)
+}
+
+/// Writes the fields of a document and its items one by one. Their texts add up, because a list is not indented.
+fn yaml_document(envelope: &Value, items: &ArrangedItems<'_>) -> Result<String, CliError> {
+    let mut text = String::new();
+    for (name, value) in envelope.as_object().into_iter().flatten() {
+        if name != "items" || items.values().next().is_none() {
+            text += &yaml::to_string(&serde_json::json!({ name: value }), Layout::Output);
+            continue;
+        }
+        text += "items:\n";
+        for item in items.values() {
+            text += &yaml::to_string(&Value::Array(vec![item?.into_owned()]), Layout::Output);
+        }
+    }
+    Ok(text)
 }
 
 /// Formats the summary of a change as Markdown, with all that could not be read or changed.
@@ -85,11 +107,6 @@ fn comment(report: AnyReport<'_>) -> String {
     let headline = if report.failures.is_empty() { "No changes" } else { "Failed" };
     let without_changes = ChangeSummary { headline: headline.to_owned(), ..ChangeSummary::default() };
     markdown::comment(report.change.unwrap_or(&without_changes), &errors)
-}
-
-/// Returns the items as JSON values, in the requested order and with the requested columns.
-fn arranged(items: &dyn AnyItems, view: &ViewOptions) -> Result<ItemFields, CliError> {
-    ItemFields::of(items)?.arrange_with_headings(items, view)
 }
 
 /// Returns the items as JSON values, each with its name.
@@ -119,19 +136,17 @@ fn page(report: AnyReport<'_>, view: &ViewOptions, destination: Destination<'_>)
     if report.applied == Some(false) {
         arrange::tables(&mut page).for_each(Table::show_as_dry_run);
     }
-    let fields = if is_plain { ItemFields::none() } else { ItemFields::of(report.items)? };
+    let fields = match (is_plain, is_wide) {
+        (true, _) => ItemFields::none(),
+        (false, true) => ItemFields::of(report.items)?,
+        (false, false) => ItemFields::named_by(report.items, view)?,
+    };
     arrange(&mut page, view, &fields, is_wide)?;
     Ok(page.into_text())
 }
 
 fn name_lines(items: &dyn AnyItems, view: &ViewOptions) -> Result<String, CliError> {
-    let mut order: Vec<usize> = (0..items.count()).collect();
-    if let Some(sort) = &view.sort {
-        let fields =
-            ItemFields::of(items)?.with_headings(items, &ViewOptions { columns: Vec::new(), ..view.clone() });
-        order = fields.order(&fields.known(&sort.column)?, sort.is_descending);
-    }
-    Ok(order.into_iter().map(|at| format!("{}\n", names::to_line(&items.name(at)))).collect())
+    Ok(order(items, view)?.into_iter().map(|at| format!("{}\n", names::to_line(&items.name(at)))).collect())
 }
 
 /// Evaluates an RFC 9535 expression and prints one value per line; the braces of kubectl's syntax are optional.
@@ -152,7 +167,7 @@ fn path(document: &Value, expression: &str) -> Result<Vec<u8>, CliError> {
 
 /// Renders the template for each item and adds a newline after each. Values of the item are escaped, the text of the
 /// template is not.
-fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
+fn template(items: &ArrangedItems<'_>, text: &str) -> Result<Vec<u8>, CliError> {
     let mut environment = minijinja::Environment::new();
     environment.set_undefined_behavior(minijinja::UndefinedBehavior::Strict);
     environment.set_fuel(Some(TEMPLATE_MAX_STEPS));
@@ -167,15 +182,15 @@ fn template(fields: &ItemFields, text: &str) -> Result<Vec<u8>, CliError> {
 
     let invalid_template = |error: minijinja::Error| {
         CliError::usage(format!("-o template={text}: {error}"))
-            .hint(format!("available fields: {}", fields.names.join(", ")))
+            .hint(format!("available fields: {}", items.names().join(", ")))
     };
     let template = environment.template_from_str(text).map_err(invalid_template)?;
 
     let mut printed = TemplateOutput::default();
-    for item in &fields.items {
+    for item in items.values() {
         // The limit on the output counts from the start of each item.
         printed.item_start = printed.bytes.len();
-        template.render_captured_to(minijinja::value::Serde(item), &mut printed).map_err(|error| {
+        template.render_captured_to(minijinja::value::Serde(&*item?), &mut printed).map_err(|error| {
             let limit = TEMPLATE_MAX_BYTES >> 20;
             match error.kind() {
                 minijinja::ErrorKind::WriteFailure => {

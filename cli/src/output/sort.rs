@@ -2,7 +2,7 @@
 
 use super::Page;
 use super::arrange::tables;
-use super::fields::ItemFields;
+use super::fields::{ItemFields, declared};
 use super::items::AnyItems;
 use super::options::{ViewOptions, normal};
 use crate::error::CliError;
@@ -11,6 +11,11 @@ use crate::error::CliError;
 pub(super) fn with_whole_heading(items: &dyn AnyItems, view: &ViewOptions) -> Result<ViewOptions, CliError> {
     let mut view = view.clone();
     let Some(sort) = &mut view.sort else { return Ok(view) };
+    // A name that the items declare is no abbreviation.
+    if declared(&items.schema()).contains(&normal(&sort.column)) {
+        return Ok(view);
+    }
+
     let mut page = Page::new(false);
     items.write(&mut page);
     let headings: Vec<String> = tables(&mut page).flat_map(|table| table.head().to_vec()).collect();
@@ -32,7 +37,7 @@ pub(crate) fn warning(items: &dyn AnyItems, view: &ViewOptions) -> Option<String
         return None;
     }
 
-    let fields = ItemFields::of(items).ok()?;
+    let fields = ItemFields::named_by(items, view).ok()?;
     let field = fields.find(&sort.column)?;
     let is_empty = (0..items.count()).all(|index| fields.sort_key(index, &field).is_null());
     is_empty.then(|| format!("--sort-by has no effect: no item has a value for \"{field}\""))
