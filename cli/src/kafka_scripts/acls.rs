@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use kr_client::admin::Acl;
 use serde::Deserialize;
 
-use super::call::{Call, ScriptError, words};
+use super::call::{Call, ScriptError, parse, words};
 use super::options::ScriptOptions;
+use crate::commands::Command;
+use crate::commands::acl::AclCommand;
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= authorizer-properties= add list remove \
@@ -29,6 +32,19 @@ fn constant(name: &str) -> String {
 }
 
 impl ListedAcl {
+    fn of(acl: Acl) -> Self {
+        Self {
+            principal: acl.principal,
+            permission: acl.permission.name().to_owned(),
+            operation: acl.operation.name().to_owned(),
+            resource_type: acl.resource_type.name().to_owned(),
+            resource_name: acl.resource_name,
+            pattern: acl.pattern.name().to_owned(),
+            host: acl.host,
+            existed: None,
+        }
+    }
+
     fn resource(&self) -> String {
         let kind = constant(&self.resource_type);
         let pattern = constant(&self.pattern);
@@ -167,7 +183,10 @@ fn entries(options: &mut ScriptOptions) -> Vec<Vec<String>> {
 async fn list(call: &mut Call, line: &[&str]) -> Result<(), ScriptError> {
     let principals = call.options.values("principal");
     call.connect().await?;
-    let acls: Vec<ListedAcl> = call.items(line).await?;
+    let (Command::Acl(AclCommand::List(args)), _) = parse(line)? else {
+        return Err(CliError::internal("the line lists no ACLs").into());
+    };
+    let acls = Vec::from_iter(args.find(&call.context.client().await?).await?.into_iter().map(ListedAcl::of));
     if principals.is_empty() {
         return print_by_resource(call, "Current", "", acls.iter().collect());
     }

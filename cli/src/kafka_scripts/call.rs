@@ -1,4 +1,6 @@
 //! One call of a script: its connection, and the commands of `kr` that it runs.
+//!
+//! Scripts read through the libraries. A change runs the command of `kr`, so that it has the same review and journal.
 
 use std::ffi::OsString;
 use std::pin::Pin;
@@ -182,11 +184,6 @@ impl Call {
         }
     }
 
-    /// Runs a command of `kr`, and returns its items instead of printing them.
-    pub(super) async fn items<T: DeserializeOwned>(&mut self, words: &[&str]) -> Result<Vec<T>, ScriptError> {
-        self.document(words).await?.into_items()
-    }
-
     /// Runs a command of `kr` that changes something, and prints only its warnings and errors.
     pub(super) async fn change(&mut self, words: &[&str]) -> Result<(), ScriptError> {
         self.changed_items::<IgnoredAny>(words).await.map(drop)
@@ -234,7 +231,7 @@ impl Call {
         if self.consent.is_dry_run { Ok(()) } else { self.print_escaped(line) }
     }
 
-    /// Like [`Self::items`], but also returns the items of a command that has failed in part.
+    /// Runs a command of `kr`, and returns its items and failures instead of printing the items.
     pub(super) async fn document<T: DeserializeOwned>(
         &mut self,
         words: &[&str],

@@ -20,10 +20,6 @@ pub(super) const READY_OPTIONS: &str = "b= z= config= c=";
 pub(super) const COMMANDS: &[&str] = &["cluster-id", "api-versions", "list-endpoints"];
 pub(super) const READY_COMMANDS: &[&str] = &["kafka-ready", "zk-ready"];
 
-pub(super) async fn active_brokers(call: &mut Call) -> Result<Vec<ClusterNode>, CliError> {
-    nodes(call, false).await
-}
-
 pub(super) async fn cluster_id(call: &mut Call) -> Result<String, CliError> {
     crate::commands::cluster::id::of(&call.context.client().await?)
 }
@@ -35,7 +31,7 @@ pub(super) async fn api_versions(call: &mut Call) -> Result<(), ScriptError> {
 }
 
 /// Returns the brokers, or the controllers if the line has their addresses.
-async fn nodes(call: &mut Call, includes_fenced: bool) -> Result<Vec<ClusterNode>, CliError> {
+pub(super) async fn nodes(call: &mut Call, includes_fenced: bool) -> Result<Vec<ClusterNode>, CliError> {
     let mut nodes = call.context.client().await?.describe_cluster().await?.brokers;
     nodes.retain(|node| includes_fenced || node.is_in_service());
     Ok(nodes)
@@ -139,7 +135,7 @@ pub(super) async fn ready(call: &mut Call) -> Result<(), ScriptError> {
     let timeout = Duration::from_secs(seconds.into());
     call.wait_for_broker(timeout).await?;
     loop {
-        match active_brokers(call).await?.len() {
+        match nodes(call, false).await?.len() {
             count if count >= wanted as usize => return Ok(()),
             count if began.elapsed() >= timeout => {
                 let message = format!("the cluster has {}, not {wanted}", counted(count, "active broker"));

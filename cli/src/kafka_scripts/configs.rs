@@ -4,7 +4,7 @@ use kr_client::admin::{ConfigDetail, ConfigEntry, ConfigSource, ConfigSynonym, C
 use kr_ops::config::entity::Entity;
 
 use super::call::{Call, ScriptError, words};
-use super::cluster::active_brokers;
+use super::cluster::nodes;
 use super::options::{ScriptOptions, pairs};
 use super::topics::matching;
 use super::users::{self, ConfigEdits, EntityName};
@@ -110,7 +110,7 @@ async fn describe(call: &mut Call, kind: &str, name: EntityName) -> Result<(), S
         (EntityName::Named(name), _) => vec![name],
         (EntityName::Default, _) => vec!["default".to_owned()],
         (EntityName::All, "topic") => matching(call, None, true).await?,
-        (EntityName::All, "broker") => active_brokers(call)
+        (EntityName::All, "broker") => nodes(call, false)
             .await?
             .iter()
             .map(|broker| broker.id.to_string())

@@ -21,6 +21,13 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         LineSyntax::take(&mut OptionProperties { options, names: PROPERTY }).map_err(CliError::usage)?;
     options.finish_properties(PROPERTY)?;
 
+    // As a property of the client it would have no effect, and the records would silently lack their keys.
+    let is_misplaced = |key: &&str| options.property(CLIENT_PROPERTY, key).is_some();
+    if let Some(key) = LineSyntax::PROPERTIES.into_iter().find(is_misplaced) {
+        let error = CliError::usage(format!("{key} is a property of the reader, not of the producer"));
+        return Err(error.hint("set it with --reader-property").into());
+    }
+
     let acks = options.value("request-required-acks")?.or(options.property(CLIENT_PROPERTY, "acks"));
     let codec = options.value("compression-codec")?.or(options.property(CLIENT_PROPERTY, "compression.type"));
     // `kr produce` always keeps the order, and fails if a record is not written.

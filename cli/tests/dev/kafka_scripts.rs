@@ -358,6 +358,7 @@ fn script_after_kr_changes_nothing_if_its_meaning_would_differ() {
         ("kafka-topics --alter --topic t --config retention.ms=1", "kafka-configs"),
         ("kafka-topics --alter --topic t --partitions 2 --config retention.ms=1", "kafka-configs"),
         ("kafka-console-producer --topic t --dry-run", "--dry-run"),
+        ("kafka-console-producer --topic t --producer-property parse.key=true", "--reader-property"),
         ("kafka-storage format -t abc -c server.properties", "does not format"),
     ] {
         assert!(scripts.fails(&format!("kr {line}")).1.contains(advice), "{line}");

@@ -1,6 +1,6 @@
 //! `kr acl list`: lists all or matching ACLs.
 
-use kr_client::admin::AclFilter;
+use kr_client::admin::{Acl, AclFilter};
 
 use super::rules::{FilterArgs, Pattern};
 use crate::commands::prelude::*;
@@ -23,9 +23,15 @@ pub struct ListArgs {
     filter: FilterArgs,
 }
 
+impl ListArgs {
+    /// Returns the ACLs that match.
+    pub(crate) async fn find(&self, client: &Client) -> Result<Vec<Acl>, CliError> {
+        Ok(self.filter.select(client.list_acls(&AclFilter::default()).await?, Pattern::Any))
+    }
+}
+
 /// Runs `kr acl list`.
 pub async fn run(args: &ListArgs, context: &mut Context) -> Result<Exit, CliError> {
-    let acls = context.client().await?.list_acls(&AclFilter::default()).await?;
-    let rows = args.filter.select(acls, Pattern::Any).iter().map(AclRow::of).collect();
-    context.show_list(Report::of(rows))
+    let acls = args.find(&context.client().await?).await?;
+    context.show_list(Report::of(acls.iter().map(AclRow::of).collect()))
 }

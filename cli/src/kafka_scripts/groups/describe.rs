@@ -9,7 +9,7 @@ use kr_ops::report::successes;
 use super::output::{GROUP, HOST, MEMBER, PARTITION, STATE, ScriptTable, TOPIC, aborted, cell};
 use super::selection::selected_groups;
 use crate::kafka_scripts::call::{Call, ScriptError, joined};
-use crate::kafka_scripts::cluster::active_brokers;
+use crate::kafka_scripts::cluster::nodes;
 
 /// Runs `--describe`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
@@ -37,7 +37,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
         "offsets" => client.positions(consumed.into_iter().collect_map(), Bounds::OfLag).await,
         _ => BTreeMap::new(),
     };
-    let brokers = if section == "state" { active_brokers(call).await? } else { Vec::new() };
+    let brokers = if section == "state" { nodes(call, false).await? } else { Vec::new() };
     for (name, group) in groups {
         if group.members.is_empty() {
             call.context.io.print_stderr("");
