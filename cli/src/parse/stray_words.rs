@@ -163,10 +163,13 @@ pub(crate) fn refuse(args: &[OsString]) -> Result<(), CliError> {
     let operands = operands.filter(|index| *index < options_end && !words[*index].starts_with('-')).collect();
     let has_patterns = words.iter().any(|word| word == "--regex");
     let line = Line { words, root: &root, command: split.command, operands, has_patterns };
+    let has_topic_names = line.changes_named_topics();
     for &index in &line.operands {
         line.check_id_of_mistake(index)?;
         line.check_rest_of_value(index)?;
-        line.check_topic_name(index)?;
+        if has_topic_names {
+            line.check_topic_name(index)?;
+        }
     }
     Ok(())
 }
@@ -197,9 +200,9 @@ impl Line<'_> {
     fn check_id_of_mistake(&self, index: usize) -> Result<(), CliError> {
         let word = &self.words[index];
         let takes_id =
-            option_in(self.command, UNSAFE).is_some_and(|(arg, _)| arg.get_action().takes_values());
-        let is_id = word.split(',').all(|id| id.parse::<Mistake>().is_ok());
-        if self.words[index - 1] != UNSAFE || !takes_id || !is_id {
+            || option_in(self.command, UNSAFE).is_some_and(|(arg, _)| arg.get_action().takes_values());
+        let is_id = || word.split(',').all(|id| id.parse::<Mistake>().is_ok());
+        if self.words[index - 1] != UNSAFE || !takes_id() || !is_id() {
             return Ok(());
         }
 
@@ -262,7 +265,7 @@ impl Line<'_> {
     /// Refuses an illegal name among the topics of a change, if it is a `KEY=VALUE` or follows a free-form value.
     fn check_topic_name(&self, index: usize) -> Result<(), CliError> {
         let word = &self.words[index];
-        if !self.changes_named_topics() || topic_name::check(word).is_ok() {
+        if topic_name::check(word).is_ok() {
             return Ok(());
         }
 
@@ -327,7 +330,10 @@ impl Line<'_> {
         let prefix = word.strip_suffix(text)?;
 
         let option = self.option_of(index);
-        let is_pair = option.map_or(self.takes_pairs(), |option| value_name(option) == "KEY=VALUE");
+        let is_pair = option.map_or_else(
+            || !prefix.is_empty() && self.takes_pairs(),
+            |option| value_name(option) == "KEY=VALUE",
+        );
         let kind = if is_pair {
             let key = prefix.strip_suffix('=')?.rsplit('=').next()?;
             ValueKind::from_config_key(key)?
