@@ -13,7 +13,7 @@ use super::{Check, Facts, Input, Rule, releases, some};
 use crate::config::image_stores;
 use crate::config::kafka2;
 use crate::config::principal::{DECLARED_PRINCIPAL, DEFAULT_BUILDER};
-use crate::config::{collision, nested_directories};
+use crate::config::{collision, neighbours, nested_directories};
 use crate::timeline::Step;
 
 /// First level of `metadata.version` with several log directories (3.7-IV2).
@@ -238,14 +238,12 @@ fn advertised(facts: &Facts<'_>) -> Vec<Symptom> {
 }
 
 fn same_addresses(facts: &Facts<'_>) -> Vec<Symptom> {
-    let mut found = Vec::new();
-    for (at, node) in facts.properties.iter().enumerate() {
-        // Files with one id belong to different phases of one node.
-        let others = facts.properties[..at].iter().filter(|other| other.node_id() != node.node_id());
-        let collisions = others.filter_map(|other| collision(other, node));
-        found.extend(collisions.map(|collision| Symptom::of(&node.name, collision.to_string())));
-    }
-    found
+    // Files with one id belong to different phases of one node.
+    let pairs =
+        neighbours(facts.properties).into_iter().filter(|(other, node)| other.node_id() != node.node_id());
+    pairs
+        .filter_map(|(other, node)| Some(Symptom::of(&node.name, collision(other, node)?.to_string())))
+        .collect()
 }
 
 fn same_directories(facts: &Facts<'_>) -> Vec<Symptom> {

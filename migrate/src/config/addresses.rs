@@ -3,6 +3,7 @@
 //! Two nodes are on one machine if other nodes reach them under the same host. That does not hold for containers and
 //! forwarded ports, where only the advertised addresses are compared.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use kr_kafka::listener::Listener;
@@ -22,6 +23,22 @@ pub struct Collision {
     pub second: String,
     /// `HOST:PORT`.
     pub address: String,
+}
+
+/// Returns the pairs of nodes that advertise a common host, each with the earlier node first. Others cannot collide.
+pub(crate) fn neighbours(nodes: &[Properties]) -> Vec<(&Properties, &Properties)> {
+    let mut by_host: BTreeMap<String, BTreeSet<usize>> = BTreeMap::new();
+    let mut pairs = Vec::new();
+    for (index, node) in nodes.iter().enumerate() {
+        let mut earlier = BTreeSet::new();
+        for listener in node.advertised_listeners().iter().filter(|listener| is_specific(listener)) {
+            let users = by_host.entry(host(listener)).or_default();
+            earlier.extend(users.range(..index).copied());
+            users.insert(index);
+        }
+        pairs.extend(earlier.into_iter().map(|other| (&nodes[other], node)));
+    }
+    pairs
 }
 
 /// Returns the collision between the listeners of two nodes, if they have one.
@@ -140,6 +157,8 @@ mod tests {
             ("PLAINTEXT://:1", "PLAINTEXT://a:4", None),
         ] {
             let found = collision(&first, &node(bound, advertised));
+            let nodes = [first.clone(), node(bound, advertised)];
+            assert_eq!(neighbours(&nodes).len(), usize::from(advertised != "PLAINTEXT://b:1"));
             assert_eq!(found.map(|found| found.address).as_deref(), expected, "{bound} {advertised}");
         }
     }

@@ -41,7 +41,7 @@ mod quorum;
 pub mod rights;
 
 pub use addresses::{Collision, collision};
-pub(crate) use addresses::{nested_directories, normalized as normalized_host};
+pub(crate) use addresses::{neighbours, nested_directories, normalized as normalized_host};
 use channel::Channel;
 pub use draft::Change;
 use draft::{Draft, MissingSetting};
