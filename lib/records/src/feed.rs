@@ -163,15 +163,15 @@ impl RecordFeed {
             return Ok(());
         }
 
+        let room = self.producer.reserve(bytes.max(GROUP_BYTES)).await?;
         let mut count = 1;
         for input in others {
             match input.record.as_ref().map(NewRecord::size) {
-                Ok(size) if bytes + size <= GROUP_BYTES => bytes += size,
+                Ok(size) if bytes + size <= room.bytes() => bytes += size,
                 _ => break,
             }
             count += 1;
         }
-        let room = self.producer.reserve(bytes).await?;
         deliveries.send(inputs.take(count), room);
         self.taken += count;
         // The producer runs on this thread, and needs a turn to send them.
