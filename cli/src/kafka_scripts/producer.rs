@@ -22,8 +22,9 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     options.finish_properties(PROPERTY)?;
 
     // As a property of the client it would have no effect, and the records would silently lack their keys.
-    let is_misplaced = |key: &&str| options.property(CLIENT_PROPERTY, key).is_some();
-    if let Some(key) = LineSyntax::PROPERTIES.into_iter().find(is_misplaced) {
+    let is_misplaced =
+        |key: &&str| options.property(CLIENT_PROPERTY, key).is_some_and(|value| value != "false");
+    if let Some(key) = LineSyntax::PROPERTIES.into_iter().find(is_misplaced).filter(|_| syntax.is_plain()) {
         let error = CliError::usage(format!("{key} is a property of the reader, not of the producer"));
         return Err(error.hint("set it with --reader-property").into());
     }
