@@ -182,6 +182,7 @@ fn template(items: &ArrangedItems<'_>, text: &str) -> Result<Vec<u8>, CliError> 
 
     let invalid_template = |error: minijinja::Error| {
         CliError::usage(format!("-o template={text}: {error}"))
+            .hint("a template has Jinja's syntax and applies to each item, such as '{{ name }}'")
             .hint(format!("available fields: {}", items.names().join(", ")))
     };
     let template = environment.template_from_str(text).map_err(invalid_template)?;

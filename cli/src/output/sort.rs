@@ -1,4 +1,4 @@
-//! Rules of `--sort-by` that all formats share: the column that a name stands for, and its warning.
+//! Rules that all formats share: the column that a name stands for, and the warning of `--sort-by`.
 
 use super::Page;
 use super::arrange::tables;
@@ -7,25 +7,32 @@ use super::items::AnyItems;
 use super::options::{ViewOptions, normal};
 use crate::error::CliError;
 
-/// Returns the options with the whole heading if `--sort-by` has only its first words: `size` for `SIZE OF LEADERS`.
+/// Returns the options with the whole heading for each name that has only its first words: `size` for `SIZE OF LEADERS`.
 pub(super) fn with_whole_heading(items: &dyn AnyItems, view: &ViewOptions) -> Result<ViewOptions, CliError> {
     let mut view = view.clone();
-    let Some(sort) = &mut view.sort else { return Ok(view) };
-    // A name that the items declare is no abbreviation.
-    if declared(&items.schema()).contains(&normal(&sort.column)) {
+    let mut names =
+        Vec::from_iter(view.columns.iter_mut().chain(view.sort.as_mut().map(|sort| &mut sort.column)));
+    if !names.is_empty() {
+        // A name that the items declare is no abbreviation.
+        let declared = declared(&items.schema());
+        names.retain(|name| !declared.contains(&normal(name)));
+    }
+    if names.is_empty() {
         return Ok(view);
     }
 
     let mut page = Page::new(false);
     items.write(&mut page);
     let headings: Vec<String> = tables(&mut page).flat_map(|table| table.head().to_vec()).collect();
-    let name = normal(&sort.column);
-    let whole = headings.iter().find(|heading| normal(heading).starts_with(&format!("{name}_")));
-    if let Some(whole) = whole
-        && !headings.iter().any(|heading| normal(heading) == name)
-        && ItemFields::of(items)?.find(&name).is_none()
-    {
-        sort.column.clone_from(whole);
+    for typed in names {
+        let name = normal(typed);
+        let whole = headings.iter().find(|heading| normal(heading).starts_with(&format!("{name}_")));
+        if let Some(whole) = whole
+            && !headings.iter().any(|heading| normal(heading) == name)
+            && ItemFields::of(items)?.find(&name).is_none()
+        {
+            typed.clone_from(whole);
+        }
     }
     Ok(view)
 }

@@ -62,7 +62,8 @@ fn table_has_one_header_and_fixed_column_order() {
         "PARTITIONS  NAME\n         1  payments\n         3  orders\n"
     );
     assert_eq!(list(&["--no-headers", "--columns", "name"]).stdout, "orders\npayments\n");
-    let wrong = list(&["--columns", "size"]);
+    assert!(list(&["--columns", "name,size"]).stdout.contains("SIZE OF LEADERS"));
+    let wrong = list(&["--columns", "weight"]);
     assert_eq!((wrong.code, wrong.stdout.as_str()), (2, ""));
 }
 
