@@ -151,6 +151,8 @@ struct Broker {
     lagging: i64,
     /// Records of metadata that it has not applied.
     metadata_lag: Option<i64>,
+    /// Mean time in which it answers this machine, in milliseconds.
+    response_ms: Option<f64>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -324,6 +326,7 @@ fn row_of(cluster: &ClusterState, id: NodeId, fenced: bool) -> Broker {
         replicas,
         lagging,
         metadata_lag: metadata_lag(cluster, id),
+        response_ms: cluster.response_time(id).map(|mean| mean.as_secs_f64() * 1000.0),
     }
 }
 

@@ -16,6 +16,8 @@ const FIELD_WIDTH: usize = 10;
 pub(crate) struct Answer {
     verdict: String,
     style: TextStyle,
+    /// Measured times of the object of the question. Their labels do not indent the findings.
+    pub(crate) times: Vec<(&'static str, String)>,
     /// Labelled facts about the object of the question.
     pub(crate) facts: Vec<(&'static str, String)>,
     /// Findings, worst first.
@@ -69,6 +71,10 @@ impl Answer {
         let indent = labels.chain(self.blocks.iter().map(|block| block.label.len())).max().unwrap_or(0) + 2;
         page.styled_line(&self.verdict, self.style);
 
+        if !self.times.is_empty() {
+            page.gap();
+            page.fields(self.times.clone());
+        }
         if !self.facts.is_empty() {
             page.gap();
         }

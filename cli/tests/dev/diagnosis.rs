@@ -89,7 +89,8 @@ fn group_whose_members_stand_still_is_in_the_first_line_of_every_command() {
     {
         let printed = text(&child.wait_with_output().unwrap().stdout);
         let first = printed.lines().next().unwrap();
-        assert!(first.contains("billing is stuck") && first.ends_with("(alarm at 12m)"), "{printed}");
+        let parts = ["billing is stuck", "(alarm at 12m)", "or commits rarely"];
+        assert!(parts.iter().all(|part| first.contains(part)), "{printed}");
     }
 }
 

@@ -64,6 +64,7 @@ mod screen;
 mod secure;
 mod selection;
 mod share_offsets;
+mod silent_incidents;
 mod slow;
 mod snapshots;
 mod stalls;

@@ -32,6 +32,8 @@ pub enum ConnectionUse {
     Fetch,
     /// Membership of groups.
     Group,
+    /// Requests that are timed, and therefore must not wait for others.
+    Timed,
 }
 
 /// Time for which a failed broker is asked only after all others.

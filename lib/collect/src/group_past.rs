@@ -1,5 +1,5 @@
-//! Reads the recent changes of groups from `__consumer_offsets`. Consumers that crash are members only for moments, which a
-//! few observations miss.
+//! Reads the commits and members of groups from `__consumer_offsets`. Only there does Kafka keep their times. Consumers that
+//! crash are members only for moments, which a few observations miss.
 //!
 //! The result only adds evidence. Without it, a group is judged by its observations, so failures are not reported.
 
@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use kr_client::admin::{OffsetSpec, TopicPartition};
+use kr_client::admin::{GroupType, OffsetSpec, TopicPartition};
 use kr_client::{Client, Consumer, ConsumerOptions, OffsetRange, RecordRef};
 use kr_health::{GroupChange, GroupEvidence, GroupObservation, GroupPast};
 use kr_kafka::coordinator::partition_for;
@@ -23,14 +23,30 @@ const WAIT: Duration = Duration::from_millis(1_500);
 /// Past of groups by id.
 pub(super) type Pasts = BTreeMap<String, GroupPast>;
 
-/// Adds their past to the groups that need it. Reads at most this number of records. Returns false if that fails.
-pub async fn add_group_pasts(client: &Client, cases: Vec<&mut GroupEvidence>, records_max: usize) -> bool {
-    let cases: Vec<_> = cases.into_iter().filter(|case| case.needs_past()).collect();
-    let Some(ranges) = PastRanges::locate(client, cases.iter().map(|case| &case.second).collect()).await
-    else {
-        return false;
-    };
-    let Some(pasts) = ranges.read(client, records_max).await else { return false };
+/// Part of `__consumer_offsets` to read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum PastDepth {
+    /// As much as is needed to find the last commits of a group.
+    Long,
+    /// Only what a crash loop covers, for a group whose past is read repeatedly.
+    Recent,
+}
+
+impl PastDepth {
+    /// Returns the maximum number of records to read.
+    fn records_max(self) -> usize {
+        match self {
+            Self::Long => 50_000,
+            Self::Recent => 2_000,
+        }
+    }
+}
+
+/// Adds their past to groups. Returns false if that fails.
+pub async fn add_group_pasts(client: &Client, cases: Vec<&mut GroupEvidence>, depth: PastDepth) -> bool {
+    let observations = cases.iter().map(|case| &case.second).collect();
+    let Some(ranges) = PastRanges::locate(client, observations, depth).await else { return false };
+    let Some(pasts) = ranges.read(client).await else { return false };
     apply_pasts(cases, &pasts);
     true
 }
@@ -47,6 +63,7 @@ pub(super) fn apply_pasts<'a>(cases: impl IntoIterator<Item = &'a mut GroupEvide
 #[derive(Default)]
 pub(super) struct PastRanges {
     since_ms: i64,
+    records_max: usize,
     partitions: Vec<PastRange>,
 }
 
@@ -58,16 +75,23 @@ struct PastRange {
 
 impl PastRanges {
     /// Looks up the offsets for these groups.
-    pub(super) async fn locate(client: &Client, observations: Vec<&GroupObservation>) -> Option<Self> {
+    pub(super) async fn locate(
+        client: &Client,
+        observations: Vec<&GroupObservation>,
+        depth: PastDepth,
+    ) -> Option<Self> {
+        // Share groups store their progress elsewhere.
+        let observations =
+            Vec::from_iter(observations.into_iter().filter(|seen| seen.group.group_type != GroupType::Share));
         let Some(now_ms) = observations.iter().map(|seen| seen.at_ms).max() else {
             return Some(Self::default());
         };
-        let since_ms = (now_ms - GroupPast::SPAN_MS).max(0);
+        let since_ms = if depth == PastDepth::Long { 0 } else { (now_ms - GroupPast::SPAN_MS).max(0) };
         let ids = observations.iter().map(|seen| seen.group.id.clone()).collect();
 
         let partitions =
             timeout(client.patience(WAIT), Box::pin(locate(client, ids, since_ms))).await.ok()??;
-        Some(Self { since_ms, partitions })
+        Some(Self { since_ms, records_max: depth.records_max(), partitions })
     }
 
     /// Leaves out the groups that do not need their past.
@@ -80,9 +104,11 @@ impl PastRanges {
         self.partitions.retain(|range| !range.groups.is_empty());
     }
 
-    /// Reads at most this number of records, the newest of each partition.
-    pub(super) async fn read(self, client: &Client, records_max: usize) -> Option<Pasts> {
-        let Some(share) = records_max.checked_div(self.partitions.len()) else { return Some(Pasts::new()) };
+    /// Reads the newest records of each partition.
+    pub(super) async fn read(self, client: &Client) -> Option<Pasts> {
+        let Some(share) = self.records_max.checked_div(self.partitions.len()) else {
+            return Some(Pasts::new());
+        };
         let reading = Box::pin(self.read_newest(client, i64::try_from(share).ok()?));
         timeout(client.patience(WAIT), reading).await.ok()?
     }
@@ -116,7 +142,7 @@ impl PastRanges {
                     if let Some((group, change)) = change(&record)
                         && let Some(past) = pasts.get_mut(&group)
                     {
-                        past.changes.push((at_ms, change));
+                        past.add(at_ms, change);
                     }
                 }
             }
@@ -170,7 +196,7 @@ async fn offsets(
     offsets
 }
 
-/// Returns the group and the change that a record describes, if it is about members or commits.
+/// Returns the group and the change that a record describes, if it is about members, commits or its deletion.
 fn change(record: &RecordRef<'_>) -> Option<(String, GroupChange)> {
     let (member, exists) = match GroupRecord::decode(record.key?, record.value).ok()?? {
         GroupRecord::OffsetCommit(key, Some(value)) => {
@@ -180,6 +206,10 @@ fn change(record: &RecordRef<'_>) -> Option<(String, GroupChange)> {
         GroupRecord::GroupMetadata(key, Some(value)) => {
             let ids = value.members.into_iter().map(|member| member.member_id);
             return Some((key.group_id, GroupChange::Members(ids.collect())));
+        }
+        GroupRecord::GroupMetadata(key, None) => return Some((key.group_id, GroupChange::Deleted)),
+        GroupRecord::ConsumerGroupMetadata(key, None) | GroupRecord::StreamsGroupMetadata(key, None) => {
+            return Some((key.group_id, GroupChange::Deleted));
         }
         GroupRecord::ConsumerGroupMemberMetadata(key, value) => (key, value.is_some()),
         GroupRecord::StreamsGroupMemberMetadata(key, value) => (key, value.is_some()),

@@ -305,6 +305,9 @@ pub async fn add_group_facts(client: &Client, cases: &mut [GroupEvidence]) {
             old_topics.filter_map(|topic| Some((topic.clone(), *retention_ms.get(&topic)?))).collect_map();
         if may_be_limited(case) {
             case.quotas.clone_from(&quotas);
+            let leader =
+                |at: &TopicPartition| Some((at.clone(), client.view().leader(&at.topic, at.partition)?.0));
+            case.leaders = case.second.positions.keys().filter_map(leader).collect_map();
         }
         case.subscribed = subscribed(&case.second);
         case.unreadable = partitions_without_end(case)

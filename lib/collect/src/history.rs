@@ -7,18 +7,20 @@ use kr_client::Client;
 use kr_client::admin::{MetadataLogRequest, MetadataLogResponse, QuorumStatus, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_health::{
-    BrokerStep, Fact, FaultTolerance, Handover, History, Missing, PastEvent, Replication,
+    BrokerStep, ConfigChange, Fact, FaultTolerance, Handover, History, Missing, PastEvent, Replication,
     shows_recent_failure,
 };
 use kr_wire::batch::Batches;
 use kr_wire::compression::Limit;
 use kr_wire::control::ControlRecord;
 use kr_wire::ids::{NodeId, Offset};
-use kr_wire::metadata_records::{FencedChange, LeaderRecoveryState, MetadataRecord};
+use kr_wire::metadata_records::{ConfigRecord, FencedChange, LeaderRecoveryState, MetadataRecord};
 use tokio::time::timeout;
 
 use crate::isr_history::lag_episodes;
 
+/// Type of the resource in the config records of topics.
+const TOPIC_RESOURCE: i8 = 2;
 /// Number of records to read. An idle controller writes 1,200 in ten minutes, and a fencing one for each partition that
 /// it affects.
 const TAIL_RECORDS: i64 = 20_000;
@@ -116,6 +118,7 @@ fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> Vec<(Duration, Pa
             events.push((age_of(first.timestamp_ms), PastEvent::ControllerChange));
         }
 
+        let mut created = None;
         for record in records {
             let time_ms = record.timestamp_ms;
             let age = age_of(time_ms);
@@ -137,14 +140,30 @@ fn events_in(batches: &[u8], topics: &[Topic], now_ms: i64) -> Vec<(Duration, Pa
             } else if let Some(partition) = unclean_election(&record, topics) {
                 events.push((age, PastEvent::UncleanElection(partition)));
             }
-            if let MetadataRecord::PartitionChange(change) = record {
-                partition_changes.push((time_ms, change));
+            match record {
+                MetadataRecord::PartitionChange(change) => partition_changes.push((time_ms, change)),
+                // The configs of a new topic follow it in the same batch.
+                MetadataRecord::Topic(topic) => {
+                    events.push((age, PastEvent::TopicCreated(topic.name.clone())));
+                    created = Some(topic.name);
+                }
+                MetadataRecord::Config(config) if created.as_ref() != Some(&config.resource_name) => {
+                    events.extend(
+                        config_change(config, time_ms).map(|change| (age, PastEvent::Config(change))),
+                    );
+                }
+                _ => {}
             }
         }
     }
 
     events.extend(lag_episodes(&partition_changes, topics).events(now_ms));
     events
+}
+
+fn config_change(record: ConfigRecord, at_ms: i64) -> Option<ConfigChange> {
+    let ConfigRecord { resource_type, resource_name: topic, name: key, value, .. } = record;
+    (resource_type == TOPIC_RESOURCE).then_some(ConfigChange { topic, key, value, at_ms })
 }
 
 fn elapsed(from_ms: i64, to_ms: i64) -> Duration {

@@ -13,14 +13,16 @@ mod offered;
 mod overdue;
 mod quorum;
 mod readiness;
+mod response_times;
 mod throttles;
+mod topic_writes;
 mod transactions;
 mod watch;
 mod zookeeper;
 
 pub use certificates::CertificateReader;
 pub use connectors::{UnreadConnectors, connectors};
-pub use group_past::add_group_pasts;
+pub use group_past::{PastDepth, add_group_pasts};
 pub use groups::{
     GroupPositions, RecordLookup, add_group_facts, group_positions, has_unread_records, read_next_records,
 };
@@ -30,6 +32,8 @@ pub use nodes::{NodeRequest, config_values, configs, misrouted, probe_broker, pr
 pub use overdue::find_overdue_records;
 pub use quorum::{QuorumError, quorum};
 pub use readiness::{is_isr_full, is_quorum_full};
+pub use response_times::response_times;
 pub use throttles::ThrottleWatch;
+pub use topic_writes::writes_before_changes;
 pub use transactions::{Survey, blocking_transactions};
 pub use watch::GroupSurvey;

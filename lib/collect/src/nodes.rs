@@ -10,7 +10,7 @@ use kr_client::connection::raw::dial;
 use kr_client::expected_cluster::ExpectedCluster;
 use kr_client::{Address, Client, Error, Options, Route, Topics};
 use kr_health::nodes::{Disk, NodeFacts, Process, QuorumView, Setting, Settings, VoterProbe};
-use kr_health::{BrokerState, Data, Facts, FaultTolerance, Handover};
+use kr_health::{BrokerState, ConfigChange, Data, Facts, FaultTolerance, Handover, ResponseTimes};
 use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
@@ -56,6 +56,10 @@ pub struct NodeRequest {
     pub throttles: Option<ThrottleWatch>,
     /// Any topic. A request for its configs shows whether ZooKeeper answers.
     pub sample_topic: Option<String>,
+    /// Changes of configs that may have stopped writes, if a running view has seen them.
+    pub config_changes: Vec<ConfigChange>,
+    /// Response times that such a view has measured.
+    pub response_times: ResponseTimes,
 }
 
 impl NodeRequest {
@@ -84,6 +88,8 @@ impl NodeRequest {
             lagging_topics: lagging.take(Self::TOPICS_MAX).map(|topic| topic.name.clone()).collect(),
             throttles: None,
             sample_topic: facts.topics.first().map(|topic| topic.name.clone()),
+            config_changes: Vec::new(),
+            response_times: ResponseTimes::default(),
         }
     }
 
@@ -100,6 +106,7 @@ impl NodeRequest {
             (settings, config_errors),
             (certificates, certificate_errors),
             waits_for_zookeeper,
+            writes_before_changes,
         ) = tokio::join!(
             self.processes(client),
             self.voters(client),
@@ -109,6 +116,7 @@ impl NodeRequest {
             configs(client, &brokers, keys),
             self.certificates.read(client, &self.certificates_of),
             Box::pin(zookeeper::waiting_broker(client, self.sample_topic.as_deref())),
+            Box::pin(crate::writes_before_changes(client, &self.config_changes)),
         );
 
         let mut facts = NodeFacts {
@@ -118,6 +126,8 @@ impl NodeRequest {
             misrouted,
             certificates,
             waits_for_zookeeper,
+            writes_before_changes,
+            response_times: self.response_times.clone(),
             ..NodeFacts::default()
         };
         facts.configs = settings

@@ -11,7 +11,7 @@ use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 use tokio::time::{Instant, sleep};
 
-use super::group_past::{PastRanges, add_group_pasts, apply_pasts};
+use super::group_past::{PastDepth, PastRanges, add_group_pasts, apply_pasts};
 use super::groups::{
     FirstOffsets, RecordLookup, add_group_facts, first_offsets_since, follow_producers, group_positions,
     read_next_records,
@@ -25,8 +25,6 @@ use kr_health::{
 
 /// Limits for reading the first unread record of partitions with lag.
 const RECORDS: RecordLookup = RecordLookup { rounds: 64, bytes: 64 * 1024 * 1024 };
-/// Maximum number of records of `__consumer_offsets` to read for the past of groups.
-const PAST_RECORDS_MAX: usize = 50_000;
 /// Time between two observations of a group whose members may change.
 const MEMBERS_POLL: Duration = Duration::from_secs(1);
 /// Maximum number of groups that are all observed that often. Beyond it, only those that have rebalanced are.
@@ -67,14 +65,16 @@ impl<'a> GroupSurvey<'a> {
         }
     }
 
-    /// Observes each group that can change at least twice, with this time in between.
+    /// Observes each group that can change at least twice, with this time in between, and reads the past of all.
     pub async fn examine(
         &mut self,
         names: &[String],
         between: Duration,
     ) -> Result<Vec<GroupEvidence>, Error> {
         let first = self.observe(names, &BTreeMap::new()).await?;
-        self.watch(first, between).await
+        let mut cases = self.watch(first, between).await?;
+        add_group_pasts(self.client, cases.iter_mut().collect(), PastDepth::Long).await;
+        Ok(cases)
     }
 
     /// Judges listed groups. Returns at once unless one is rebalancing, or should be running and is more than a commit behind.
@@ -91,7 +91,7 @@ impl<'a> GroupSurvey<'a> {
                 .collect();
             let (taken, ranges) = tokio::join!(
                 self.take_suspects(&mut seen),
-                PastRanges::locate(self.client, absent.iter().collect())
+                PastRanges::locate(self.client, absent.iter().collect(), PastDepth::Long)
             );
 
             // Suspects are watched after the last batch. The other groups are judged from this one observation.
@@ -117,10 +117,8 @@ impl<'a> GroupSurvey<'a> {
                 .collect();
             let mut ranges = ranges.unwrap_or_default();
             ranges.retain(&cases);
-            let (pasts, ()) = tokio::join!(
-                ranges.read(self.client, PAST_RECORDS_MAX),
-                add_group_facts(self.client, &mut cases)
-            );
+            let (pasts, ()) =
+                tokio::join!(ranges.read(self.client), add_group_facts(self.client, &mut cases));
             apply_pasts(&mut cases, &pasts.unwrap_or_default());
 
             for case in cases {
@@ -133,7 +131,10 @@ impl<'a> GroupSurvey<'a> {
             }
         }
 
-        summaries.extend(self.watch(suspects, INTERVAL).await?.iter().map(GroupEvidence::summary));
+        let mut watched = self.watch(suspects, INTERVAL).await?;
+        let unclear = watched.iter_mut().filter(|case| case.needs_past());
+        add_group_pasts(self.client, unclear.collect(), PastDepth::Long).await;
+        summaries.extend(watched.iter().map(GroupEvidence::summary));
         // These were deleted since they were listed.
         self.unread.retain(|(_, error)| error.code() != Some(ErrorCode::GROUP_ID_NOT_FOUND));
         Ok(summaries)
@@ -225,7 +226,6 @@ impl<'a> GroupSurvey<'a> {
         for case in &mut done {
             case.conclude_backlog();
         }
-        add_group_pasts(self.client, done.iter_mut().collect(), PAST_RECORDS_MAX).await;
         add_group_facts(self.client, &mut done).await;
         Ok(done)
     }

@@ -118,8 +118,11 @@ pub struct Cause {
     pub severity: Severity,
     /// Short statement.
     pub title: String,
-    /// Words for the first line of a verdict, if the cause is a group that is late or stands still.
+    /// Words for the first line of a verdict, if the cause is a group that is late or stands still, or a topic whose writes have
+    /// stopped.
     pub delay: Option<String>,
+    /// Last sign of life of a group without members, such as `its last member left 31m ago`.
+    pub last_seen: Option<String>,
     /// Observations, and other explanations that fit them.
     pub evidence: Vec<String>,
     /// Numbers of affected objects.
@@ -155,6 +158,7 @@ impl Cause {
             severity: Severity::Warning,
             title: title.into(),
             delay: None,
+            last_seen: None,
             evidence: Vec::new(),
             effects: Effects::default(),
             next: Vec::new(),

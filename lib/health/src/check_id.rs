@@ -31,6 +31,7 @@ kr_text::named_enum! {
         MissingRacks = "B07",
         OutdatedFeature = "B08",
         ExpiringCertificate = "B09",
+        SlowBroker = "B10",
 
         UncleanElectionEnabled = "S01",
         AutoCreation = "S02",

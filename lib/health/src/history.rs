@@ -11,6 +11,7 @@ use kr_wire::ids::NodeId;
 
 use crate::partition::Replication;
 use crate::quorum::FaultTolerance;
+use crate::topic_writes::{ConfigChange, ConfigChanges};
 
 /// Time that a broker may take for each step of a restart: to shut down, to start, and to catch up.
 pub(crate) const RESTART_TAKES: Duration = Duration::from_secs(120);
@@ -36,6 +37,8 @@ pub struct History {
     pub lagging_followers: BTreeMap<NodeId, RepeatedLag>,
     /// Latest election of a controller with its age, while the previous one may still be restarting.
     pub handover: Option<(Duration, Handover)>,
+    /// Changes of the configs of topics.
+    pub config_changes: ConfigChanges,
 }
 
 /// Returns true if a voter or a replica is out of sync, or a partition lacks its preferred leader.
@@ -93,6 +96,10 @@ pub enum PastEvent {
     Broker(NodeId, BrokerStep),
     /// A replica that was not in sync has become the leader.
     UncleanElection(TopicPartition),
+    /// A config of a topic has changed.
+    Config(ConfigChange),
+    /// A topic was created with this name, which an earlier one may have had.
+    TopicCreated(String),
 }
 
 /// Change of a broker's registration.
@@ -123,7 +130,7 @@ impl History {
     /// Time for which an unclean election is reported.
     pub const UNCLEAN_FOR: Duration = Duration::from_secs(3_600);
 
-    /// Returns the history of events with their ages. Those of one broker must be in chronological order.
+    /// Returns the history of events with their ages. Those of one broker or topic must be in chronological order.
     pub fn from_events(events: impl IntoIterator<Item = (Duration, PastEvent)>) -> Self {
         let mut history = Self::default();
         let mut unclean = Vec::new();
@@ -134,6 +141,8 @@ impl History {
                 PastEvent::Broker(broker, step) => {
                     history.broker_events.push(BrokerEvent { broker, step, age })
                 }
+                PastEvent::Config(change) => history.config_changes.add(change),
+                PastEvent::TopicCreated(name) => history.config_changes.forget(&name),
                 PastEvent::ControllerChange if age < Self::WINDOW => history.controller_changes += 1,
                 PastEvent::UncleanElection(partition) if age < Self::UNCLEAN_FOR => {
                     unclean.push((age, partition))

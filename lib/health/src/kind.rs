@@ -39,7 +39,7 @@ kr_text::named_enum! {
         Throttle = "throttle",
         /// Replication fails between two brokers only.
         SlowLink = "slow-link",
-        /// Replication fails to or from one broker.
+        /// One broker answers slowly, or replication fails to or from it.
         SlowBroker = "slow-broker",
         /// A transaction hangs or may hang.
         HangingTransaction = "hanging-transaction",
@@ -83,6 +83,8 @@ kr_text::named_enum! {
         ConnectDown = "connect-down",
         /// A group whose limit is declared by its exact name does not exist.
         MissingGroup = "missing-group",
+        /// The writes to a topic ended when one of its configs changed.
+        StoppedWrites = "stopped-writes",
     }
     /// Returns the name in output.
     pub fn name;
@@ -121,7 +123,7 @@ impl CauseKind {
             FailedConnector | IdleConnector | ConnectDown => Family::Connector,
             DiskFailed | DiskFull | ControllerDiskLost | ControllerDown | NoOffsetsTopic | NoLeader
             | MinIsrTooHigh | HangingTransaction | FlappingBroker | ExpiringCertificate | ZooKeeperDown
-            | ThrottledMove => Family::Other,
+            | ThrottledMove | StoppedWrites => Family::Other,
         }
     }
 

@@ -28,12 +28,14 @@ pub mod partition;
 mod problems;
 mod quorum;
 mod remedy;
+mod response_times;
 mod stop;
 mod symptoms;
 mod target;
 mod throttle_history;
 mod throttle_needs;
 mod throttle_shortfall;
+mod topic_writes;
 mod transaction;
 mod verdict;
 
@@ -48,10 +50,10 @@ pub use facts::{ConnectFacts, Facts};
 pub use group::unread::describe_unread;
 pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupChange, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,
-    GroupPast, GroupProblem, GroupSummary, GroupTimes, GroupVerdict, LEFT_BEHIND_AFTER_MS, LagSample, Limit,
-    MARKERS_MAX, NAMED_AFTER_MS, NextRecord, OffsetSums, Pace, PartitionOwner, PartitionTimes, Quotas, Since,
-    StuckRebalance, TopicLag, is_rebalancing, needs_third_observation, rarely_committed_within_ms,
-    stays_blocked,
+    GroupPast, GroupProblem, GroupSummary, GroupTimes, GroupVerdict, LEFT_BEHIND_AFTER_MS, LagSample,
+    LastActivity, Limit, MARKERS_MAX, NAMED_AFTER_MS, NextRecord, OffsetSums, Pace, PartitionOwner,
+    PartitionTimes, Quotas, Since, StuckRebalance, TopicLag, is_rebalancing, needs_third_observation,
+    rarely_committed_within_ms, stays_blocked,
 };
 pub use history::{BrokerEvent, BrokerStep, Handover, History, PastEvent, RepeatedLag, shows_recent_failure};
 pub use kind::{CauseKind, Family};
@@ -62,10 +64,12 @@ pub use partition::{
 };
 pub use quorum::{FaultTolerance, ReplicaProgress, ReplicaState, SILENT_AFTER, VoterEvidence};
 pub use remedy::{Proposal, Remedy};
+pub use response_times::{ResponseTimes, SlowBroker};
 pub use stop::StopEffect;
 pub use target::Target;
 pub use throttle_history::{ReplicaBytes, ThrottleHistory};
 pub use throttle_needs::{ALL_REPLICAS, StandingThrottles, ThrottleKey, ThrottleNeeds};
 pub use throttle_shortfall::ThrottleShortfall;
+pub use topic_writes::{ConfigChange, ConfigChanges, WritesBeforeChange};
 pub use transaction::BlockingTransaction;
 pub use verdict::{Checked, OtherProblem, Outcome, Verdict};

@@ -9,7 +9,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::data::Data;
 use crate::json_only;
+use crate::response_times::ResponseTimes;
 use crate::throttle_shortfall::ThrottleShortfall;
+use crate::topic_writes::WritesBeforeChange;
 
 /// State of a node's process, as seen from this machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -168,4 +170,10 @@ pub struct NodeFacts {
     /// Data that the cluster does not offer.
     #[serde(default, with = "json_only")]
     pub not_offered: BTreeSet<Data>,
+    /// Times in which the brokers answer.
+    #[serde(default, with = "json_only")]
+    pub response_times: ResponseTimes,
+    /// Last writes of the topics that have had none since a change of their configs.
+    #[serde(default, with = "json_only")]
+    pub writes_before_changes: Vec<WritesBeforeChange>,
 }

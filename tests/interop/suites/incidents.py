@@ -165,8 +165,13 @@ def partition_left_behind(stage):
 
 
 def low_quota(stage):
-    stuck_group(stage)
-    stage.kr("quota", "set", "--client-id", "app", "consumer_byte_rate=2048", "--yes")
+    """The member reads one record a second, which is all that its quota allows."""
+    stage.topic("jobs")
+    stage.kr("produce", "jobs", "-T", "-1h", stdin=(b"x" * 1000 + b"\n") * 500)
+    stage.kr("quota", "set", "--client-id", "app", "consumer_byte_rate=1000", "--yes")
+    member, offsets = stage.member().commit(1), iter(range(2, 500))
+    stage.write("jobs")
+    stage.repeat(lambda: member.commit(next(offsets)), 1)
 
 
 def expiring_records(stage):

@@ -96,7 +96,7 @@ SITUATIONS = {
     "slow_group": of_group(staged.slow_group, f"{LATE}: it is too slow"),
     "hot_partition": of_group(staged.hot_partition, f"{LATE}: jobs-0 gets"),
     "idle_members": of_group(staged.idle_members, f"{LATE}: too few partitions"),
-    "expiring_records": of_group(staged.expiring_records, LATE, "group billing is about to lose"),
+    "expiring_records": of_group(staged.expiring_records, "group billing is about to lose", LATE),
     "lost_records": of_group(staged.lost_records, "group billing has lost records", LATE),
     "stuck_rebalance": of_group(staged.stuck_rebalance, f"{LATE}: its rebalance is stuck"),
     "rebalance_loop": of_group(staged.rebalance_loop, LOOP),

@@ -131,16 +131,16 @@ const COLUMNS: &[Column] = &[
     .about("metadata records it has not applied yet"),
     Column::number("rtt", "RTT", 8, |cluster_state, row| {
         let pulse = broker_of(cluster_state, row).and_then(|broker| cluster_state.pulses.get(&broker.id));
-        match pulse.map(|pulse| &pulse.value.round_trip) {
-            Some(Ok(took)) => Field::Span(*took),
-            Some(Err(_)) => Field::Missing("fails"),
+        match pulse.map(|pulse| (pulse.value.id, &pulse.value.round_trip)) {
+            Some((id, Ok(took))) => Field::Span(cluster_state.response_time(id).unwrap_or(*took)),
+            Some((_, Err(_))) => Field::Missing("fails"),
             None => Field::Missing("-"),
         }
     })
     .measured(Measure::Seconds)
-    .ranked(4)
+    .ranked(1)
     .aged(pulse_age)
-    .about("round-trip time of a request from this machine"),
+    .about("mean round-trip time of recent requests from this machine"),
     Column::number("disk", "DISK", 9, |cluster_state, row| {
         let directories = broker_of(cluster_state, row)
             .and_then(|broker| cluster_state.disks.get(&broker.id))

@@ -247,7 +247,10 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
             Err(gap) => format!("? ({gap})"),
         };
         let text = match &pulse.value.round_trip {
-            Ok(took) => format!("metadata applied up to {applied}, round trip {}", format::span(*took)),
+            Ok(took) => {
+                let took = format::span(cluster.response_time(id).unwrap_or(*took));
+                format!("metadata applied up to {applied}, round trip {took}")
+            }
             Err(gap) => format!("does not answer: {gap}"),
         };
         add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.pulse_age(id)), width, 0);

@@ -159,9 +159,13 @@ impl GroupPage<'_> {
             report.map(|report| &report.group_type).or(listed.and_then(|group| group.group_type.as_ref()));
         // The epoch of the assignment is shown only while it is behind that of the group.
         let stale_epoch = detail.assignment_epoch.filter(|epoch| Some(*epoch) < detail.epoch);
+        let last = cluster.group_summary(self.id).map(|summary| summary.last).unwrap_or_default();
+        let ago = |at_ms| format::seconds(as_of.since(Time(at_ms)));
         let facts = [
             group_type.map(ToString::to_string),
             Some(format::counted(detail.members.len() as i64, "member")),
+            last.left_ms.map(|at_ms| format!("the last left {} ago", ago(at_ms))),
+            last.commit_ms().map(|at_ms| format!("last commit {} ago", ago(at_ms))),
             detail.epoch.map(|epoch| format!("epoch {epoch}")),
             stale_epoch.map(|epoch| format!("assignment of epoch {epoch}")),
             detail.assignor.as_ref().map(|assignor| format!("assignor {assignor}")),

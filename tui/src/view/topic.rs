@@ -122,7 +122,7 @@ fn draw_scrolling_band(frame: &mut Frame<'_>, model: &Model, topic: &TopicEntry,
     paragraph(frame, theme, inner, lines, model.detail_top);
 }
 
-/// Returns the summary line of a topic: health, partitions, replicas, records and size, and on a wide screen its id.
+/// Returns the summary line of a topic: health, partitions, replicas, records, size and last write, and on a wide screen its id.
 fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -145,6 +145,7 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
         ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
         ("records", Some(records)),
         ("leader size", measured.and_then(|found| found.latest.size).map(format::bytes)),
+        ("last write", cluster.unrecorded.last_write_of(name)),
         ("id", id.map(|id| id.to_string())),
     ];
 

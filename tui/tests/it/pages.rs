@@ -53,6 +53,7 @@ fn configs() -> UnrecordedObservation {
     UnrecordedObservation::Configs(EffectiveConfigs {
         topic: "orders".into(),
         configs: Ok(configs.map(config).into()),
+        last_write: kr_ops::topic::writes::LastWrite::At(NOW.0 - 1_000),
     })
 }
 

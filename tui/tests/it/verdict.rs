@@ -111,6 +111,7 @@ fn line_for_groups(kind: CauseKind, members: usize) -> String {
     let problem = GroupProblem {
         waiting_since: Some(Since { at_ms: NOW.0 - 300_000, is_exact: true }),
         limit_ms: (members > 0).then_some(720_000),
+        is_overdue: true,
         ..GroupProblem::new(kind, false, Vec::new())
     };
     let summaries = ["analytics", "billing", "search"].map(|id| GroupSummary {
@@ -124,6 +125,7 @@ fn line_for_groups(kind: CauseKind, members: usize) -> String {
         problem: Some(problem.clone()),
         other_problems: Vec::new(),
         unknown_lateness: None,
+        last: kr_health::LastActivity::default(),
         findings: Vec::new(),
     });
 

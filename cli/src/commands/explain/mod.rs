@@ -3,6 +3,7 @@
 mod group;
 mod partitions;
 mod scope;
+mod times;
 
 use std::time::Duration;
 
@@ -17,6 +18,7 @@ use schemars::{Schema, SchemaGenerator};
 use self::group::GroupDetails;
 use self::partitions::PartitionDetails;
 use self::scope::{Name, NameKind, Scope};
+use self::times::Times;
 use crate::commands::prelude::*;
 use crate::context::alarm_exit::{AlarmExit, ExitCondition, FailOnAlarmArgs};
 use crate::context::warnings::{forget_expected_denials, hint_at_denials, leave_denials_to_diagnosis};
@@ -75,6 +77,8 @@ struct Measurements {
     group: Option<GroupDetails>,
     /// The named partition, or else up to 20 unhealthy ones of the topic or the cluster.
     partitions: Vec<PartitionDetails>,
+    #[serde(flatten)]
+    times: Times,
 }
 
 impl Item for CauseRow {
@@ -127,6 +131,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let mut failures = gaps.failures(&wanted.data);
     let partitions =
         partitions::measure(&client, &scope, &facts, args.interval, &mut failures, context).await;
+    let mut times = Times::of(&client, &scope, &facts, group.as_deref()).await;
     let warnings = scope.topic_warnings(&facts, &wanted.data, context);
     let (causes, ignored) = scope.causes(facts, context);
     if let Scope::UnknownName(name) = scope {
@@ -134,8 +139,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     }
 
     let entries = entries(&causes, &warnings);
-    let others = entries.iter().filter_map(DiagnosisEntry::as_other_problem);
-    let others = Vec::from_iter(others.map(|other| format!("{}; see `kr doctor`", other.title)));
+    let others = other_problems(&entries);
     let result = DiagnosisAnswer {
         object: scope.describe(),
         examined,
@@ -152,7 +156,9 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
         ignored: ignored.as_deref(),
     };
     let mut answer = scope.answer(result, group.as_deref());
-    let measurements = Measurements { group: case.map(|case| GroupDetails::of(case, &causes)), partitions };
+    answer.times.append(&mut times.facts);
+    let measurements =
+        Measurements { group: case.map(|case| GroupDetails::of(case, &causes)), partitions, times };
     answer.tables = partitions::tables(&measurements.partitions);
     if context.wants_details() {
         answer.facts.extend(measurements.group.iter().flat_map(GroupDetails::facts));
@@ -261,6 +267,12 @@ fn entries(causes: &[Cause], warnings: &[Finding]) -> Vec<DiagnosisEntry> {
     });
     let of_causes = causes.iter().map(DiagnosisEntry::from_cause);
     of_causes.chain(unexplained.map(|finding| DiagnosisEntry::from_findings(&[finding]))).collect()
+}
+
+/// Returns a warning for each entry that is no cause.
+fn other_problems(entries: &[DiagnosisEntry]) -> Vec<String> {
+    let others = entries.iter().filter_map(DiagnosisEntry::as_other_problem);
+    others.map(|other| format!("{}; see `kr doctor`", other.title)).collect()
 }
 
 /// Fails for a name that was not found, or only warns if an incident or a failed request can be the reason.

@@ -1,9 +1,11 @@
 //! Metrics of `kr pulse -o prometheus` and `kr pulse --listen`.
 
+use std::sync::Arc;
+
 use kr_connect::{State, Summary};
 use kr_health::Data;
 use kr_health::nodes::{Disk, NodeFacts};
-use kr_health::{BrokerState, GroupSummary, TopicLag};
+use kr_health::{BrokerState, GroupSummary, LastActivity, TopicLag};
 use kr_monitor::state::ClusterState;
 
 use super::{Broker, Pulse};
@@ -111,8 +113,26 @@ pub(super) fn lag(state: &ClusterState, cluster_id: Option<String>) -> Metrics {
     metrics
         .gauge("age_seconds", "Age of the oldest measurement of a group.")
         .sample(&[], oldest.map(|at_ms| seconds_between(at_ms, state.now.0)));
+    add_last_activity(&mut metrics, &groups);
     add_missing_groups(&mut metrics, state);
     metrics
+}
+
+fn add_last_activity(metrics: &mut Metrics, groups: &[&Arc<GroupSummary>]) {
+    let mut add = |name: &str, help: &'static str, time_ms: fn(LastActivity) -> Option<i64>| {
+        let mut gauge = metrics.gauge(name, help);
+        for group in groups {
+            gauge.sample(&[("group", &group.id)], time_ms(group.last).map(|ms| ms / 1000));
+        }
+    };
+    add(
+        "last_commit_timestamp_seconds",
+        "Time of the last commit that changed an offset.",
+        LastActivity::commit_ms,
+    );
+    add("last_member_left_timestamp_seconds", "Time since which the group has no members.", |last| {
+        last.left_ms
+    });
 }
 
 /// Adds the gauges that tell a group which cannot be read from a deleted one.
@@ -175,6 +195,12 @@ fn add_brokers(metrics: &mut Metrics, brokers: &[Broker], sees_all: bool, is_exa
     add("broker_metadata_lag_records", "Metadata records that the broker lacks.", &|broker| {
         broker.metadata_lag
     });
+
+    let mut response =
+        metrics.gauge("broker_response_seconds", "Mean time of recent requests from this machine.");
+    for broker in brokers {
+        response.sample(&[("node", &broker.id)], broker.response_ms.map(|ms| ms / 1000.0));
+    }
 }
 
 fn add_nodes(metrics: &mut Metrics, nodes: &NodeFacts) {

@@ -1,7 +1,10 @@
 //! Output of `kr pulse` for people. It fits a small terminal, unless `-o wide` asks for everything.
 
+use std::time::Duration;
+
 use kr_health::{Cause, Checked};
 use kr_ops::facts::Reading;
+use kr_text::duration::show_duration;
 use kr_text::list::{comma_separated, first_few};
 use kr_text::local_time::show_rfc3339;
 
@@ -49,15 +52,21 @@ impl PulseDiagnosis {
         Self { verdict: diagnosis.first_line(), entries: diagnosis.entries, gaps }
     }
 
-    /// Writes whole blocks while they fit, and then titles, which are never left out. Returns true if all blocks are whole.
-    fn write_causes(&self, page: &mut Page) -> bool {
+    /// Returns true if the verdict is complete, and names no problem.
+    fn is_calm(&self) -> bool {
+        self.gaps.is_empty() && DiagnosisEntry::shown_count(&self.entries) == 0
+    }
+
+    /// Writes whole blocks while `reserved` lines remain, and then titles, which are never left out. Returns true if all blocks
+    /// are whole.
+    fn write_causes(&self, page: &mut Page, reserved: usize) -> bool {
         let (shown, notes) = self.entries.split_at(DiagnosisEntry::shown_count(&self.entries));
         let blocks = shortened_blocks(shown, WAY_TO_ALL);
         let notes = describe_notes(notes, WAY_TO_ALL);
 
         let mut rest = blocks.as_slice();
         while let [first, later @ ..] = rest
-            && try_write(page, later.len(), |page| first.write_alone(page))
+            && try_write(page, reserved + later.len(), |page| first.write_alone(page))
         {
             rest = later;
         }
@@ -67,7 +76,7 @@ impl PulseDiagnosis {
         rest.iter().for_each(|block| block.write_title(page));
 
         let have_notes_room = notes.is_none_or(|notes| {
-            try_write(page, 0, |page| {
+            try_write(page, reserved, |page| {
                 page.gap();
                 page.paragraph("", TextStyle::Plain, &notes);
             })
@@ -82,8 +91,6 @@ impl Item for Pulse {
     fn write(items: &[Self], page: &mut Page) {
         for pulse in items {
             pulse.diagnosis.verdict.write(page);
-            page.gap();
-            pulse.write_facts(page);
             if page.shows_all() {
                 pulse.write_all(page);
             } else if !pulse.write_what_fits(page) {
@@ -95,6 +102,10 @@ impl Item for Pulse {
     fn name(&self) -> String {
         self.cluster_id.clone().unwrap_or_default()
     }
+}
+
+fn or_unknown(number: Option<impl ToString>) -> String {
+    number.map_or_else(|| "?".to_owned(), |number| number.to_string())
 }
 
 /// Writes a part of the page if `reserved` lines remain free after it. Returns false if they do not.
@@ -110,6 +121,8 @@ fn write_rows(page: &mut Page, count: usize, write: impl Fn(&mut Page, usize)) -
 
 impl Pulse {
     fn write_all(&self, page: &mut Page) {
+        page.gap();
+        page.fields(self.all_facts());
         shortened_blocks(&self.diagnosis.entries, WAY_TO_ALL)
             .iter()
             .for_each(|block| block.write_alone(page));
@@ -121,13 +134,19 @@ impl Pulse {
 
     /// Writes the most important parts. Returns true if nothing was left out.
     fn write_what_fits(&self, page: &mut Page) -> bool {
+        let facts = self.short_facts();
+        let limits = self.diagnosis.gaps.len() + self.excused.len() + usize::from(self.ignored.is_some());
+        let are_causes_whole = self.diagnosis.write_causes(page, 1 + facts.len() + limits + limits.min(1));
         // What was not checked is never left out.
         self.write_limits(&self.diagnosis.gaps, page);
+        page.gap();
+        page.fields(facts);
 
-        self.diagnosis.write_causes(page)
+        let events = if self.diagnosis.is_calm() { 0 } else { self.events.len() };
+        are_causes_whole
             && try_write(page, 0, |page| self.write_brokers(page))
             && write_rows(page, self.worst.len(), |page, rows| self.write_worst(page, rows))
-            && write_rows(page, self.events.len(), |page, rows| self.write_events(page, rows))
+            && write_rows(page, events, |page, rows| self.write_events(page, rows))
     }
 
     /// Writes what the alarms do not cover.
@@ -164,13 +183,50 @@ impl Pulse {
         }
     }
 
-    /// Writes the summary: alarms, controller, quorum and the counts of partitions.
-    fn write_facts(&self, page: &mut Page) {
-        let or_unknown = |number: Option<String>| number.unwrap_or_else(|| "?".to_owned());
+    /// Returns the controller, the quorum if it is unknown or lacks a voter, and the counts of partitions that are not zero.
+    fn short_facts(&self) -> Vec<(&'static str, String)> {
+        let epoch = self.controller_epoch.map(|epoch| format!(", epoch {epoch}")).unwrap_or_default();
+        let mut facts = vec![("Active controller", format!("{}{epoch}", or_unknown(self.controller)))];
+        let is_quorum_whole = self.margin.is_some() && self.voters.iter().all(|voter| voter.current);
+        if !is_quorum_whole {
+            facts.push(("Quorum", self.describe_quorum()));
+        }
+        facts.extend(self.counts().into_iter().filter(|(_, count)| count != "0"));
+        facts
+    }
+
+    fn all_facts(&self) -> Vec<(&'static str, String)> {
+        let alarms = match self.alarms.len() {
+            0 if self.diagnosis.gaps.is_empty() => "none".to_owned(),
+            0 => "unknown: none found, but not everything could be checked".to_owned(),
+            1..=3 => self.alarms.join("; "),
+            _ => first_few(&self.alarms, 1),
+        };
+        let facts = [
+            ("Alarms", alarms),
+            ("Active controller", or_unknown(self.controller)),
+            ("Controller epoch", or_unknown(self.controller_epoch)),
+            ("Quorum", self.describe_quorum()),
+            ("Partitions", self.partitions.to_string()),
+        ];
+        facts.into_iter().chain(self.counts()).collect()
+    }
+
+    fn counts(&self) -> [(&'static str, String); 5] {
         let unknown_min_isr = match self.min_isr_unknown {
             0 => String::new(),
             count => format!(" ({count} unknown)"),
         };
+        [
+            ("Under-replicated", self.under_replicated.to_string()),
+            ("Below min ISR", format!("{}{unknown_min_isr}", self.under_min_isr)),
+            ("Offline", self.offline.to_string()),
+            ("Not on preferred leader", self.not_preferred.to_string()),
+            ("Being reassigned", or_unknown(self.moving)),
+        ]
+    }
+
+    fn describe_quorum(&self) -> String {
         let quorum = match (&self.quorum_gap, &self.margin) {
             (Some(gap), _) => format!("not known: {gap}"),
             (None, Some(margin)) if margin.can_fail().is_none() => "NO MAJORITY".to_owned(),
@@ -178,37 +234,13 @@ impl Pulse {
             // A new leader does not know the state of the other controllers yet.
             (None, None) => "state of the other controllers not known yet".to_owned(),
         };
-        let lagging = self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id);
-        let lagging = comma_separated(lagging);
-        let quorum = if lagging.is_empty() {
-            quorum
-        } else {
-            format!("{quorum}; lagging or not responding: {lagging}")
-        };
-
-        let alarms = match self.alarms.len() {
-            0 if self.diagnosis.gaps.is_empty() => "none".to_owned(),
-            0 => "unknown: none found, but not everything could be checked".to_owned(),
-            1..=3 => self.alarms.join("; "),
-            _ => first_few(&self.alarms, 1),
-        };
-
-        page.fields([
-            ("Alarms", alarms),
-            ("Active controller", or_unknown(self.controller.map(|id| id.to_string()))),
-            ("Controller epoch", or_unknown(self.controller_epoch.map(|epoch| epoch.to_string()))),
-            ("Quorum", quorum),
-            ("Partitions", self.partitions.to_string()),
-            ("Under-replicated", self.under_replicated.to_string()),
-            ("Below min ISR", format!("{}{unknown_min_isr}", self.under_min_isr)),
-            ("Offline", self.offline.to_string()),
-            ("Not on preferred leader", self.not_preferred.to_string()),
-            ("Being reassigned", or_unknown(self.moving.map(|count| count.to_string()))),
-        ]);
+        let lagging =
+            comma_separated(self.voters.iter().filter(|voter| !voter.current).map(|voter| voter.id));
+        if lagging.is_empty() { quorum } else { format!("{quorum}; lagging or not responding: {lagging}") }
     }
 
     fn brokers(&self) -> Table {
-        Table::of_items(
+        let table = Table::of_items(
             &self.brokers,
             &[
                 ("BROKER", |row| Cell::number(row.id)),
@@ -217,8 +249,17 @@ impl Pulse {
                 ("REPLICAS", |row| Cell::number(row.replicas)),
                 ("OUT OF SYNC", |row| Cell::number(row.lagging)),
                 ("METADATA LAG", |row| Cell::maybe(row.metadata_lag)),
+                ("RESPONSE", |row| {
+                    Cell::maybe(row.response_ms.map(|ms| show_duration(Duration::from_secs_f64(ms / 1000.0))))
+                }),
             ],
-        )
+        );
+        let has_lag = self.brokers.iter().any(|broker| broker.lagging > 0);
+        if self.diagnosis.is_calm() && !has_lag {
+            table.wide_only(&["OUT OF SYNC", "METADATA LAG"])
+        } else {
+            table
+        }
     }
 
     fn worst(&self, rows: usize) -> Table {

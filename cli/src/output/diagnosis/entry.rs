@@ -29,6 +29,8 @@ pub(crate) struct DiagnosisEntry {
     /// Group in which the cause lies.
     group: Option<String>,
     is_stopped_group: bool,
+    /// Last sign of life of a group without members.
+    last_seen: Option<String>,
     /// Observations. Each can start with a name, so they keep their case.
     pub(crate) evidence: Vec<String>,
     pub(super) steps: Vec<String>,
@@ -53,6 +55,7 @@ impl DiagnosisEntry {
             },
             group: group.map(ToString::to_string),
             is_stopped_group: cause.kind == CauseKind::StoppedGroup,
+            last_seen: cause.last_seen.clone(),
             in_verdict: (!cause.is_notable()).then(|| cause.title.clone()),
             evidence: cause.evidence.clone(),
             steps: cause.next.clone(),
@@ -80,6 +83,7 @@ impl DiagnosisEntry {
             title: first.check.title.to_owned(),
             group: None,
             is_stopped_group: false,
+            last_seen: None,
             in_verdict: Some(in_verdict),
             evidence: symptoms.map(|symptom| format!("{}: {}", symptom.subject, symptom.evidence)).collect(),
             steps: fixes.into_iter().map(str::to_owned).collect(),
@@ -95,6 +99,7 @@ impl DiagnosisEntry {
             title: finding.what.clone(),
             group: None,
             is_stopped_group: false,
+            last_seen: None,
             in_verdict: Some(finding.what.clone()),
             evidence: finding.evidence.clone(),
             steps: vec![finding.advice.clone()],
@@ -174,18 +179,25 @@ pub(crate) fn shortened_blocks(entries: &[DiagnosisEntry], way_to_all: &str) -> 
 /// Sums up the notes that are not shown. Names the groups without members, or else quotes the most urgent note.
 pub(crate) fn describe_notes(notes: &[DiagnosisEntry], way_to_all: &str) -> Option<String> {
     let title = &notes.first()?.title;
-    let stopped: Vec<&str> =
-        notes.iter().filter(|note| note.is_stopped_group).filter_map(|note| note.group.as_deref()).collect();
+    let stopped = notes.iter().filter(|note| note.is_stopped_group);
+    let stopped =
+        Vec::from_iter(stopped.filter_map(|note| Some((note.group.as_deref()?, note.last_seen.as_deref()))));
+    let with_last_seen = |text: &str, last_seen: Option<&str>| match last_seen {
+        Some(last_seen) => format!("{text} ({last_seen})"),
+        None => text.to_owned(),
+    };
     let summary = match (&stopped[..], notes.len()) {
         ([], 1) => return Some(format!("1 note: {title}. Show it with {way_to_all}.")),
         ([], count) => {
             return Some(format!("{count} notes, such as \"{title}\". Show them with {way_to_all}."));
         }
-        ([group], _) => format!("Group {group} has unread records and no members"),
+        ([(group, last_seen)], _) => {
+            with_last_seen(&format!("Group {group} has unread records and no members"), *last_seen)
+        }
         (groups, _) => format!(
             "{} groups have unread records and no members: {}",
             groups.len(),
-            first_few(groups, ALIKE_MAX)
+            first_few(groups.iter().map(|(group, last_seen)| with_last_seen(group, *last_seen)), ALIKE_MAX)
         ),
     };
     Some(format!("{summary}. Show {} with {way_to_all}.", counted(notes.len(), "note")))

@@ -72,6 +72,7 @@ const COINCIDENCES: &[&str] = &[
     "LAST CAUGHT UP AGE MS",
     "LAST CAUGHT UP MS",
     "LAST FETCH AGE MS",
+    "METADATA LAG",
     "OFFLINE",
     "OWN AFTER",
     "OWN BEFORE",

@@ -1,10 +1,13 @@
 //! Id, brokers and features of a cluster.
 
+use std::time::Duration;
+
 use kafka_protocol::messages::DescribeClusterRequest;
 use kr_kafka::profile::ClusterProfile;
 use kr_wire::api::ApiKey;
 use kr_wire::ids::NodeId;
 use kr_wire::messages::describe_cluster_response::DescribeClusterBroker;
+use tokio::time::Instant;
 
 use crate::Client;
 use crate::calls::{Call, our_versions};
@@ -127,14 +130,36 @@ impl Client {
     /// [`NodeVersions::finalized_epoch`], the metadata offset that a KRaft broker has applied, because a cached
     /// response is outdated.
     pub async fn node_versions_now(&self, route: Route<'_>) -> Result<NodeVersions, Error> {
+        Ok(self.ask_for_versions(route, ConnectionUse::Control).await?.0)
+    }
+
+    /// Like [`Client::node_versions_now`], and also returns the time that the broker took. The request has its own
+    /// connection, and opening that does not count.
+    pub async fn timed_versions(&self, broker: NodeId) -> Result<(NodeVersions, Duration), Error> {
+        self.ask_for_versions(Route::Broker(broker), ConnectionUse::Timed).await
+    }
+
+    /// Opens the connection of [`Client::timed_versions`].
+    pub async fn prepare_timing(&self, broker: NodeId) -> Result<(), Error> {
+        self.reach(Route::Broker(broker), ConnectionUse::Timed).await.map(drop)
+    }
+
+    async fn ask_for_versions(
+        &self,
+        route: Route<'_>,
+        usage: ConnectionUse,
+    ) -> Result<(NodeVersions, Duration), Error> {
         let is_unknown = matches!(route, Route::Broker(id) if self.view().broker(id).is_none());
         if is_unknown {
             // The broker may have started since the last metadata request. There are no retries that would update the
             // metadata.
             self.refresh(Topics::Named(&[]), self.options().request_timeout).await?;
         }
-        let connection = self.reach(route, ConnectionUse::Control).await?;
-        connection.versions_now(self.options().request_timeout.min(self.options().timeout)).await
+        let connection = self.reach(route, usage).await?;
+        let began = Instant::now();
+        let versions =
+            connection.versions_now(self.options().request_timeout.min(self.options().timeout)).await?;
+        Ok((versions, began.elapsed()))
     }
 
     /// Fails with [`Error::Unsupported`] unless a broker supports this API in this version or a newer one.

@@ -40,6 +40,8 @@ pub struct RecordTime {
     pub timestamp_ms: Option<i64>,
     /// Size of the batches that the fetch returned with the record.
     pub fetched_bytes: usize,
+    /// Size of its batch, divided by the number of offsets that this covers.
+    pub bytes_per_offset: usize,
 }
 
 /// Result of each partition: `None` if there is no record at or after its offset.
@@ -244,7 +246,14 @@ fn first_record(
             let record = record?;
             if record.offset >= from {
                 let timestamp_ms = (record.timestamp_ms >= 0).then_some(record.timestamp_ms);
-                let time = RecordTime { offset: record.offset, timestamp_ms, fetched_bytes: bytes.len() };
+                let offsets = usize::try_from(next - batch.header.base_offset).unwrap_or(1).max(1);
+                let bytes_per_offset = batch.bytes().len() / offsets;
+                let time = RecordTime {
+                    offset: record.offset,
+                    timestamp_ms,
+                    fetched_bytes: bytes.len(),
+                    bytes_per_offset,
+                };
                 return Ok((Some(time), reached));
             }
         }
@@ -296,8 +305,8 @@ mod tests {
             panic!("no time");
         };
         assert_eq!(
-            time,
-            RecordTime { offset: Offset(6), timestamp_ms: Some(900), fetched_bytes: batch().len() }
+            (time.offset, time.timestamp_ms, time.fetched_bytes),
+            (Offset(6), Some(900), batch().len())
         );
     }
 

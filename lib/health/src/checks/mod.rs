@@ -7,8 +7,8 @@ pub(crate) mod tests;
 use crate::facts::Facts;
 use crate::problems::{
     blocked_group, connectors, expiring_certificate, expiring_records, failed_disk, full_disk,
-    hanging_transaction, late_group, lost_records, lost_zookeeper, missing_group, rebalance_loop, slow_group,
-    stopped_group, stuck_group, stuck_rebalance, throttled_move,
+    hanging_transaction, late_group, lost_records, lost_zookeeper, missing_group, rebalance_loop,
+    slow_answers, slow_group, stopped_group, stuck_group, stuck_rebalance, throttled_move,
 };
 pub use crate::symptoms::check::{Check, Finding};
 use crate::symptoms::{activity, brokers, groups, partitions, quorum, settings, topic_skew};
@@ -24,6 +24,7 @@ const OF_PROBLEMS: &[Check] = &[
     full_disk::FULL,
     full_disk::FILLING,
     expiring_certificate::CHECK,
+    slow_answers::CHECK,
     lost_zookeeper::CHECK,
     late_group::CHECK,
     missing_group::CHECK,

@@ -198,6 +198,7 @@ pub(crate) const CASES: &[Case] = &[
             Certificate { subject: "CN=broker-1".to_owned(), from_ms: 0, until_ms: NOW + 900_000 };
         f.nodes.certificates.insert(NodeId(1), certificate);
     }),
+    ("B10", slow_down_broker_3),
     ("S01", |f| {
         let setting = Setting { value: "true".to_owned(), is_own: true };
         let of_orders = f.topic_configs.get_mut("orders").unwrap();
@@ -286,6 +287,12 @@ pub(crate) fn view(leader: i32, voters: &[i32]) -> QuorumView {
     QuorumView { address: format!("broker-{leader}:9092"), cluster_id: None, leader: NodeId(leader), voters }
 }
 
+pub(crate) fn slow_down_broker_3(facts: &mut Facts) {
+    for (id, ms) in [(1, 8), (2, 8), (3, 1_300)].repeat(3) {
+        facts.nodes.response_times.add(NodeId(id), std::time::Duration::from_millis(ms));
+    }
+}
+
 /// Returns the group `billing` with a problem in `orders-0`.
 pub(crate) fn group(kind: CauseKind) -> GroupSummary {
     let stalled = vec![TopicPartition::new("orders", PartitionId(0))];
@@ -301,6 +308,7 @@ pub(crate) fn group(kind: CauseKind) -> GroupSummary {
         problem,
         other_problems: Vec::new(),
         unknown_lateness: None,
+        last: crate::LastActivity::default(),
         findings: Vec::new(),
     }
 }

@@ -176,7 +176,9 @@ impl GroupEvidence {
             () if has(&[Slow, Expiring]) => GroupVerdict::Slow,
             () if self.is_provisional && !is_caught_up => GroupVerdict::Measuring,
             () if !self.unreadable.is_empty() || self.hidden.is_some() => GroupVerdict::Unknown,
-            () if self.second.group.members.is_empty() && !self.has_committed() => GroupVerdict::Empty,
+            () if self.second.group.members.is_empty() && !stopped_group::is_committing(self) => {
+                GroupVerdict::Empty
+            }
             () if is_caught_up => GroupVerdict::CaughtUp,
             () => GroupVerdict::Working,
         }

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use kr_client::admin::{Position, TopicPartition, TotalLag};
 
 use crate::group::alarms::LateAlarm;
-use crate::group::progress::left_behind;
+use crate::group::progress::{left_behind, missed_interval_ms};
 use crate::group::{
-    FindingId, GroupAlarms, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, Limit, OffsetSums,
-    Since, TopicLag,
+    FindingId, GroupAlarms, GroupEvidence, GroupFinding, GroupProblem, GroupSummary, LastActivity, Limit,
+    OffsetSums, Since, TopicLag,
 };
 use crate::kind::CauseKind;
-use crate::problems::late_group;
+use crate::problems::{late_group, stopped_group};
 
 /// Number of lines of evidence that a problem takes from each finding.
 const EVIDENCE_PER_FINDING: usize = 2;
@@ -60,6 +60,7 @@ impl GroupEvidence {
         for problem in &mut problems {
             problem.waiting_since = judged.longest_wait(&problem.stalled);
             problem.limit_ms = late_group::limit(&judged).map(Limit::ms);
+            problem.is_overdue = missed_interval_ms(&judged, &problem.stalled).is_some();
             problem.keeps_restarting = judged.keeps_restarting();
             problem.restarts_without_commit = judged.restarts_without_commit();
         }
@@ -75,6 +76,10 @@ impl GroupEvidence {
             problem: problems.next(),
             other_problems: problems.collect(),
             unknown_lateness: if alarms.late.is_some() { None } else { judged.unknown_lateness() },
+            last: LastActivity {
+                stopped_ms: stopped_group::stopped_ms(&judged),
+                ..seen.times.activity.last()
+            },
             findings,
             stuck,
         };

@@ -165,6 +165,7 @@ fn of_group(group: &GroupSummary, problem: &GroupProblem) -> Option<Cause> {
         Cause::new(problem.kind, name, title).because(problem.evidence.iter().cloned()).then(next);
     cause.explanation = problem.explanation;
     cause.delay = group.describe_delay(problem);
+    cause.last_seen = group.last.describe_absence(group.at_ms).filter(|_| group.members == 0);
     cause.scope.checks.extend(problem.behaviour().problem().checks);
     cause.scope.groups.insert(Arc::clone(id));
     for partition in &problem.stalled {

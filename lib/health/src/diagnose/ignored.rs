@@ -14,6 +14,7 @@ impl Expectations {
         facts.topic_configs.retain(|name, _| !self.ignores_topic(name));
         facts.transactions.retain(|found| !self.ignores_topic(&found.topic_partition.topic));
         facts.history.unclean_elections.retain(|partition| !self.ignores_topic(&partition.topic));
+        facts.nodes.writes_before_changes.retain(|writes| !self.ignores_topic(&writes.change.topic));
 
         facts.unread_groups.retain(|id| !self.ignores_group(id));
         facts.groups.retain(|group| !self.ignores_group(&group.id));

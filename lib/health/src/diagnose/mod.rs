@@ -25,8 +25,8 @@ use crate::kind::{CauseKind, Family};
 use crate::partition::BrokerState;
 use crate::problems::{
     absent_broker, connectors, expiring_certificate, failed_disk, flapping_broker, full_disk,
-    hanging_transaction, lost_quorum, lost_voter, lost_zookeeper, no_answer, no_offsets_topic, split_quorum,
-    throttled_move, unclean_election, unsteady_controller,
+    hanging_transaction, lost_quorum, lost_voter, lost_zookeeper, no_answer, no_offsets_topic, slow_answers,
+    split_quorum, stopped_writes, throttled_move, unclean_election, unsteady_controller,
 };
 
 /// Returns the causes of a cluster's problems, the most urgent first.
@@ -67,6 +67,8 @@ fn run_rules(facts: &Facts) -> Vec<Cause> {
     causes.extend(connectors::find(facts));
     groups::add(facts, &mut causes);
 
+    slow_answers::add(facts, &mut causes);
+    causes.extend(stopped_writes::find(facts));
     causes.extend(throttled_move::find(facts));
     causes.extend(flapping_broker::find(facts));
     causes.extend(expiring_certificate::find(facts));

@@ -5,7 +5,7 @@ use std::time::Duration;
 use kr_wire::ids::NodeId;
 
 use crate::CauseKind::*;
-use crate::checks::tests::{CASES, group, healthy, orders, partition, transaction};
+use crate::checks::tests::{CASES, group, healthy, orders, partition, slow_down_broker_3, transaction};
 use crate::fact::Fact;
 use crate::nodes::Process;
 use crate::{BrokerEvent, BrokerStep, Cause, Facts, GroupSummary, History, checks, diagnose};
@@ -47,7 +47,7 @@ pub(crate) fn lagging(links: &[(i32, usize)]) -> Facts {
 
 #[test]
 fn every_symptom_has_a_cause_with_a_command_and_advice_has_none() {
-    let symptoms = "P01 P02 P03 P04 P13 B01 B02 B03 B04 B05 B09 S07 Q01 Q02 Q08 Q09 Q10 A05 A06 A07 A08 G01 G02 G03 G04 G05 G06 G07 G09 G10 C01 C02";
+    let symptoms = "P01 P02 P03 P04 P13 B01 B02 B03 B04 B05 B09 B10 S07 Q01 Q02 Q08 Q09 Q10 A05 A06 A07 A08 G01 G02 G03 G04 G05 G06 G07 G09 G10 C01 C02";
     for (id, stage) in CASES {
         let mut facts = healthy();
         stage(&mut facts);
@@ -113,4 +113,20 @@ fn group_without_members_is_the_first_note() {
         .map(|cause| cause.kind)
         .collect();
     assert_eq!(kinds, [SlowGroup, StoppedGroup, LostRecords]);
+}
+
+#[test]
+fn slow_broker_is_one_cause_with_or_without_lag_unless_it_has_just_started() {
+    use crate::BrokerStep::{Fenced, ShuttingDown, Unfenced};
+
+    let restart = Fact::complete(steps_of_broker_3(&[ShuttingDown, Fenced, Unfenced]));
+    let title = ["broker 3 answers in 1.3s; the others take 8ms"];
+    for (mut facts, expected) in [
+        (healthy(), &title[..]),
+        (lagging(&[(3, 1), (3, 2)]), &title),
+        (Facts { history: restart, ..healthy() }, &[]),
+    ] {
+        slow_down_broker_3(&mut facts);
+        assert_eq!(titles(&facts), expected);
+    }
 }

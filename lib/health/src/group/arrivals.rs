@@ -2,6 +2,8 @@
 //!
 //! A producer can give a record any timestamp, so a timestamp counts only where it agrees with what was observed.
 
+use std::ops::Range;
+
 use kr_wire::ids::Offset;
 use serde::{Deserialize, Serialize};
 
@@ -95,6 +97,12 @@ impl Arrivals {
             (Some(_), None) => Some(Arrival::At(earliest_ms)),
             (None, None) => None,
         }
+    }
+
+    /// Returns true if a record was seen to arrive within a period.
+    pub(super) fn has_arrival_in(&self, period_ms: &Range<i64>) -> bool {
+        let mut ends = self.0.iter().filter(|observed| period_ms.contains(&observed.at_ms));
+        ends.next().zip(ends.next_back()).is_some_and(|(first, last)| first.end < last.end)
     }
 
     fn ends_up_to(&self, offset: Offset) -> usize {

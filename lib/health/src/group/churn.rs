@@ -89,6 +89,11 @@ impl Churn {
             return;
         }
 
+        // A static member is replaced without a rebalance. If the group works meanwhile, this is another deployment.
+        if member.instance_id.is_some() && self.has_committed && now_ms - self.round_ms >= FAST_MS {
+            self.rounds = 0;
+            self.joined.clear();
+        }
         self.rounds += 1;
         self.period_ms = now_ms - self.round_ms;
         self.round_ms = now_ms;

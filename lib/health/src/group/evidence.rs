@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
-use kr_wire::ids::Offset;
+use kr_wire::ids::{NodeId, Offset};
 
 use super::{CatchUp, GroupAlarms, GroupTimes, LagSample, NextRecord, Pace, Since, is_rebalancing};
 use crate::expectations::Expectations;
@@ -238,6 +238,8 @@ pub struct GroupEvidence {
     pub transactional_ids: BTreeMap<i64, String>,
     /// Quotas of the cluster. They are read only for a group with members and old unread records.
     pub quotas: Option<Arc<Quotas>>,
+    /// Leaders of the partitions, if there are quotas. Each broker enforces a quota on its own.
+    pub leaders: BTreeMap<TopicPartition, NodeId>,
     /// Expectations of the context.
     pub expectations: Arc<Expectations>,
     /// Course of the backlog in each partition in which it can decide whether the group is late.
@@ -272,6 +274,7 @@ impl GroupEvidence {
             retention_ms: BTreeMap::new(),
             transactional_ids: BTreeMap::new(),
             quotas: None,
+            leaders: BTreeMap::new(),
             expectations: Arc::default(),
             catch_up: BTreeMap::new(),
             earlier_alarms: GroupAlarms::default(),

@@ -42,7 +42,7 @@ kr_text::named_enum! {
         Slow = "slow",
         /// The same with less growth, in a partition with older unread records.
         Behind = "behind",
-        /// Records wait, and a low quota applies to a member.
+        /// Records wait, and the members read as fast as a quota allows.
         Quota = "quota",
         /// Records wait, but for less than the known time between two commits.
         CommitsRarely = "commits-rarely",

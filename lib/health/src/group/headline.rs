@@ -1,10 +1,19 @@
 //! The words for a group in the first line of an answer. All commands and the screen take them from here. Pure.
 
-use kr_text::duration::{millis, show_duration};
+use kr_text::count::counted;
+use kr_text::duration::{millis, show_duration, show_seconds};
 use kr_text::list::and_more;
 
 use super::{GroupProblem, GroupSummary, GroupVerdict, NAMED_AFTER_MS};
 use crate::kind::CauseKind;
+
+/// Returns true if a group makes no progress, and nothing shows that it has missed a commit.
+fn may_commit_rarely(problem: &GroupProblem) -> bool {
+    problem.kind == CauseKind::StuckGroup
+        && problem.reason.is_none()
+        && !problem.is_overdue
+        && !problem.restarts_without_commit
+}
 
 impl GroupSummary {
     /// States what was seen, such as `group billing is stopped: 1 record has waited for 12s`. Returns `None` if a failed
@@ -25,7 +34,8 @@ impl GroupSummary {
             (None, _) if self.problems().any(|problem| problem.restarts_without_commit) => {
                 "keeps restarting".to_owned()
             }
-            (None, GroupVerdict::Stuck) if self.problems().any(|problem| self.may_commit_soon(problem)) => {
+            (None, GroupVerdict::Dead) if self.last.stopped_ms.is_some() => return self.describe_stop(),
+            (None, GroupVerdict::Stuck) if self.problems().any(may_commit_rarely) => {
                 "is stuck, or commits rarely".to_owned()
             }
             (None, verdict) => format!("is {}", verdict.label()),
@@ -65,6 +75,7 @@ impl GroupSummary {
             {
                 format!("keeps restarting, and is stuck{place}")
             }
+            CauseKind::StoppedGroup if self.last.stopped_ms.is_some() => return self.describe_stop(),
             CauseKind::RebalanceLoop if has_lag => {
                 return Some(format!("group {} keeps rebalancing", self.id));
             }
@@ -72,6 +83,12 @@ impl GroupSummary {
             CauseKind::StuckGroup => format!("is stuck{place}"),
             CauseKind::BlockedGroup => "is blocked by an open transaction".to_owned(),
             CauseKind::StuckRebalance if has_lag => "is stuck in a rebalance".to_owned(),
+            CauseKind::SlowGroup
+                if self.members > 0
+                    && let Some(reason) = &problem.reason =>
+            {
+                format!("is too slow: {reason}, and records have waited")
+            }
             CauseKind::SlowGroup if self.members > 0 && self.has_used_half_of_limit(problem) => {
                 "is too slow: records have waited".to_owned()
             }
@@ -81,17 +98,23 @@ impl GroupSummary {
         let wait = self.describe_wait(problem).map(|wait| format!(" {wait}")).unwrap_or_default();
         let reason = problem.reason.as_ref().filter(|_| problem.kind == CauseKind::StuckGroup);
         let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
-        Some(format!("group {} {state}{wait}{reason}", self.id))
+        let doubt = if may_commit_rarely(problem) { ", or commits rarely" } else { "" };
+        Some(format!("group {} {state}{wait}{reason}{doubt}", self.id))
+    }
+
+    fn describe_stop(&self) -> Option<String> {
+        let ago = show_seconds(millis(self.at_ms - self.last.stopped_ms?));
+        let lag = self.lag();
+        let bound = if lag.exact().is_some() { "" } else { "at least " };
+        let count = lag.at_least()?;
+        let verb = if count == 1 { "waits" } else { "wait" };
+        Some(format!("group {} stopped {ago} ago, and {bound}{} {verb}", self.id, counted(count, "record")))
     }
 
     /// Returns true if the records have waited no longer than they do in a healthy group that commits rarely.
     fn is_brief(&self, problem: &GroupProblem) -> bool {
         problem.waiting_since.is_some_and(|since| self.at_ms - since.at_ms < NAMED_AFTER_MS)
             && !self.has_used_half_of_limit(problem)
-    }
-
-    fn may_commit_soon(&self, problem: &GroupProblem) -> bool {
-        problem.kind == CauseKind::StuckGroup && problem.reason.is_none() && self.is_brief(problem)
     }
 
     fn describe_lateness(&self, problem: &GroupProblem) -> String {
@@ -161,9 +184,61 @@ mod tests {
                 None
             )
         );
-        assert_eq!(lines(&members, |_| 880).1.unwrap(), "group g is stuck at t-0 for 2m (alarm at 12m)");
-        assert_eq!(lines(&members, |_| 700).1.unwrap(), "group g is stuck at t-0 for 5m (alarm at 12m)");
+        assert_eq!(
+            lines(&members, |_| 880).1.unwrap(),
+            "group g is stuck at t-0 for 2m (alarm at 12m), or commits rarely"
+        );
+        assert_eq!(
+            lines(&members, |_| 700).1.unwrap(),
+            "group g is stuck at t-0 for 5m (alarm at 12m), or commits rarely"
+        );
         assert_eq!(lines(&members, |_| 100).1.unwrap(), "group g is late: it makes no progress");
+    }
+
+    /// Watches a group from its start. Returns the seconds at which the verdict on the cluster names it, with its words.
+    fn named_until(end: i64, has_members: fn(i64) -> bool, committed: fn(i64) -> i64) -> Vec<(i64, String)> {
+        let mut group = Watched { has_timestamps: true, ..Watched::default() };
+        let see = |second| {
+            let members = Vec::from_iter(has_members(second).then(|| member("a", &[0])));
+            let state = if members.is_empty() { "Empty" } else { "Stable" };
+            Some((second, judge(&group.see(second, state, members, &[committed(second)])).1?))
+        };
+        (0..=end).step_by(10).filter_map(see).collect()
+    }
+
+    #[test]
+    fn group_is_stuck_only_against_its_own_commit_interval() {
+        let rarely = named_until(9_000, |_| true, |second| second / 1_200 * 1_200);
+        assert!(rarely.iter().all(|(second, _)| *second <= 3_600), "{:?}", rarely.last());
+
+        let hangs = named_until(900, |_| true, |second| (second / 180 * 180).min(540));
+        let after_three_commits = hangs.into_iter().find(|(second, _)| *second > 540);
+        assert_eq!(
+            after_three_commits.unwrap(),
+            (820, "group g is stuck at t-0 for 4m40s (alarm at 12m)".to_owned())
+        );
+    }
+
+    #[test]
+    fn quota_that_lets_a_group_fall_behind_is_named_before_half_of_its_limit() {
+        let line = |now: i64, rate| {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            let see = |second| group.see(second, "Stable", vec![member("a", &[0])], &[second / 5]);
+            let mut case = [now - 20, now - 10, now].map(see).into_iter().next_back().unwrap();
+            case.quotas = Some(read_quota("client-a", rate).into());
+            judge(&case).1
+        };
+        assert_eq!(
+            line(200, 200.0).unwrap(),
+            "group g is too slow: a quota of 200 B/s limits it, and records have waited for 2m40s (alarm at 12m)"
+        );
+        assert_eq!([line(200, 1e6), line(50, 200.0)], [None, None]);
+    }
+
+    #[test]
+    fn service_is_named_a_minute_after_it_has_stopped() {
+        let named = named_until(400, |second| second <= 300, |second| second.min(300));
+        assert_eq!(named[0], (370, "group g stopped 1m ago, and 700 records wait".to_owned()));
     }
 
     #[test]

@@ -8,6 +8,7 @@
 //!
 //! This file has the two rules that other commands use alone: stuck rebalances, and lag that commits cannot explain.
 
+mod activity;
 pub(crate) mod alarms;
 mod arrivals;
 pub(crate) mod catch_up;
@@ -21,12 +22,14 @@ mod headline;
 mod history;
 mod membership;
 mod packed;
+mod past;
 pub(crate) mod progress;
 pub(crate) mod quota;
 pub(crate) mod rebalance;
 mod restarts;
 #[cfg(test)]
 pub(crate) mod scenarios;
+mod since;
 mod summary;
 mod times;
 pub(crate) mod unread;
@@ -42,18 +45,20 @@ use serde::{Deserialize, Serialize};
 
 use kr_client::admin::{GroupDescription, GroupMember, GroupType};
 
+pub use activity::LastActivity;
 pub use alarms::{GroupAlarms, Limit};
 pub use catch_up::CatchUp;
-pub use crash_loop::{GroupChange, GroupPast};
 pub use evidence::{
     GroupEvidence, GroupObservation, LastWrite, MARKERS_MAX, Quotas, needs_third_observation,
 };
 pub use finding::{FindingId, GroupFinding};
 pub use history::GroupHistory;
+pub use past::{GroupChange, GroupPast};
 pub use progress::stays_blocked;
 pub use restarts::Restarts;
+pub use since::Since;
 pub use summary::{GroupProblem, GroupSummary, OffsetSums, TopicLag};
-pub use times::{AfterCommit, GroupTimes, NextRecord, PartitionOwner, PartitionTimes, Since};
+pub use times::{AfterCommit, GroupTimes, NextRecord, PartitionOwner, PartitionTimes};
 pub use verdict::GroupVerdict;
 
 /// Default of `auto.commit.interval.ms`. The lag of a healthy group varies by the records written in this time.

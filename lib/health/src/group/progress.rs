@@ -9,7 +9,7 @@ use kr_wire::ids::Offset;
 
 use super::finding::{FindingId, GroupFinding, names, note};
 use super::{
-    GroupEvidence, GroupObservation, LEFT_BEHIND_AFTER_MS, NextRecord, Pace, Since,
+    COMMITTED_WITHIN_MS, GroupEvidence, GroupObservation, LEFT_BEHIND_AFTER_MS, NextRecord, Pace, Since,
     rarely_committed_within_ms,
 };
 
@@ -102,12 +102,37 @@ fn had_unread_records(case: &GroupEvidence, partition: &TopicPartition) -> bool 
     }
 }
 
-/// Returns true if a partition stands still, and neither its log nor a transaction explains it.
+/// Returns true if the unread records of a partition only wait for the next of its rare commits.
+pub(crate) fn awaits_commit(seen: &GroupObservation, partition: &TopicPartition) -> bool {
+    seen.times.partitions.get(partition).is_some_and(|times| {
+        times.pace.interval_ms() > Some(COMMITTED_WITHIN_MS)
+            && times
+                .unread
+                .is_some_and(|unread| times.pace.is_next_pending(unread.at_ms, &times.arrivals, seen.at_ms))
+    })
+}
+
+/// Returns the earlier time between commits, if the group has exceeded it in one of these partitions.
+pub(crate) fn missed_interval_ms<'a>(
+    case: &GroupEvidence,
+    partitions: impl IntoIterator<Item = &'a TopicPartition>,
+) -> Option<i64> {
+    let seen = &case.second;
+    let all_times = partitions.into_iter().filter_map(|partition| seen.times.partitions.get(partition));
+    let mut overdue = all_times
+        .filter(|times| times.unread.is_some_and(|unread| times.pace.is_overdue(unread.at_ms, seen.at_ms)));
+    // A member that works through its partitions in turn has no fixed interval in each.
+    let silence_ms = seen.times.activity.last().commit_ms().map(|at_ms| seen.at_ms - at_ms);
+    overdue.next()?.pace.interval_ms().filter(|interval_ms| silence_ms > Some(*interval_ms))
+}
+
+/// Returns true if a partition stands still, and neither its log, a transaction nor the habit of the group explains it.
 pub(crate) fn stands_still(case: &GroupEvidence, partition: &TopicPartition) -> bool {
     had_unread_records(case, partition)
         && !case.has_moved(partition)
         && case.second.log(partition).end.is_some()
         && !case.has_only_markers(partition)
+        && !awaits_commit(&case.second, partition)
         && !is_blocked(&case.second, partition)
         // The transaction may have ended only a moment ago.
         && !waits_for_transaction(&case.first, partition, next_record(&case.second, partition))
@@ -182,16 +207,18 @@ pub(crate) fn keeps_committing(case: &GroupEvidence, partition: &TopicPartition)
 /// Notes that records wait for the next commit of a group that is known to commit rarely.
 pub(crate) fn commits_rarely(case: &GroupEvidence) -> Option<GroupFinding> {
     let seen = &case.second;
-    let interval_ms = rarely_committed_within_ms(&seen.group)?;
-    let oldest = Since::earliest(seen.times.partitions.values().filter_map(|times| times.unread))?;
-    let is_waiting = seen.at_ms - oldest.at_ms < interval_ms;
+    let awaiting = seen.times.partitions.iter().filter(|(partition, _)| awaits_commit(seen, partition));
+    let measured_ms = awaiting.filter_map(|(_, times)| times.pace.interval_ms()).max();
+    let of_framework = || {
+        let oldest = Since::earliest(seen.times.partitions.values().filter_map(|times| times.unread))?;
+        rarely_committed_within_ms(&seen.group).filter(|interval_ms| seen.at_ms - oldest.at_ms < *interval_ms)
+    };
 
-    let evidence =
-        is_waiting.then(|| format!("its commits can be {} apart", show_seconds(millis(interval_ms))));
+    let interval_ms = measured_ms.or_else(of_framework)?;
     note(
         FindingId::CommitsRarely,
         "the group commits rarely",
-        evidence.into_iter().collect(),
+        vec![format!("its commits can be {} apart", show_seconds(millis(interval_ms)))],
         "the lag drops with the next commit",
     )
 }

@@ -249,7 +249,12 @@ impl Watched {
         for (times, committed) in seen.times.partitions.values_mut().zip(committed) {
             if self.has_timestamps && *committed < second {
                 let (offset, timestamp_ms) = (Offset(committed * 10), Some(committed * 1_000));
-                times.set_next(NextRecord::Found(RecordTime { offset, timestamp_ms, fetched_bytes: 0 }));
+                times.set_next(NextRecord::Found(RecordTime {
+                    offset,
+                    timestamp_ms,
+                    fetched_bytes: 0,
+                    bytes_per_offset: 100,
+                }));
             }
         }
         let case = self.history.add(seen, &Default::default());

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use kr_client::admin::{Position, TopicPartition, TotalLag};
 use serde::{Deserialize, Serialize};
 
-use super::{GroupFinding, GroupVerdict, Since, StuckRebalance};
+use super::{GroupFinding, GroupVerdict, LastActivity, Since, StuckRebalance};
 use crate::json_only;
 use crate::kind::CauseKind;
 
@@ -36,6 +36,9 @@ pub struct GroupSummary {
     /// Sentence about a failed request that leaves open whether the group is late.
     #[serde(default, with = "json_only")]
     pub unknown_lateness: Option<String>,
+    /// Last commit, and the departure of the last member.
+    #[serde(default, with = "json_only")]
+    pub last: LastActivity,
     /// All findings, for a user who asks about this group. A running view leaves them out.
     #[serde(skip)]
     pub findings: Vec<GroupFinding>,
@@ -110,6 +113,9 @@ pub struct GroupProblem {
     /// True if members keep being replaced, and a partition has stood still for the whole life of one of them.
     #[serde(default, with = "json_only")]
     pub restarts_without_commit: bool,
+    /// True if the group has missed a commit, by its own earlier interval.
+    #[serde(default, with = "json_only")]
+    pub is_overdue: bool,
 }
 
 impl GroupProblem {
@@ -132,6 +138,7 @@ impl GroupProblem {
             limit_ms: None,
             keeps_restarting: false,
             restarts_without_commit: false,
+            is_overdue: false,
         }
     }
 }

@@ -5,14 +5,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_maps::CollectMap;
-use kr_text::duration::{millis, show_seconds};
 use kr_wire::ids::{Offset, PartitionId};
 use serde::{Deserialize, Serialize};
 
+use super::activity::{Activity, CommitPace};
 use super::arrivals::{Arrival, Arrivals};
 use super::churn::Churn;
 use super::membership::Membership;
-use super::{GroupObservation, Restarts, StuckRebalance, is_rebalancing};
+use super::{GroupObservation, Restarts, Since, StuckRebalance, is_rebalancing};
 use kr_client::admin::{GroupMember, Position, RecordTime, TopicPartition};
 
 /// Time after which a denied read of records is tried again. Brokers log every denial.
@@ -20,31 +20,6 @@ const DENIED_FOR_MS: i64 = 300_000;
 
 /// Wait that is too short to reach a usual limit.
 const SHORT_WAIT_MS: i64 = 45_000;
-
-/// Start of a condition. Recordings of the screen store it, so its fields must not change.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Since {
-    /// Time in milliseconds since 1970.
-    pub at_ms: i64,
-    /// True if the start is known, to within the time between two observations. Otherwise the condition may be older.
-    pub is_exact: bool,
-}
-
-impl Since {
-    /// Formats the time until `now_ms` as `12s` or `at least 5m`.
-    pub fn describe(self, now_ms: i64) -> String {
-        let span = show_seconds(millis(now_ms - self.at_ms));
-        if self.is_exact { span } else { format!("at least {span}") }
-    }
-
-    /// Returns the earliest of several starts. It is exact only if all of them are.
-    pub fn earliest(all: impl IntoIterator<Item = Self>) -> Option<Self> {
-        all.into_iter().reduce(|one, other| Self {
-            at_ms: one.at_ms.min(other.at_ms),
-            is_exact: one.is_exact && other.is_exact,
-        })
-    }
-}
 
 impl From<Arrival> for Since {
     fn from(arrival: Arrival) -> Self {
@@ -100,6 +75,8 @@ pub struct PartitionTimes {
     pub committed: Since,
     /// Time of the last observation before the newest commit; `None` if no commit was observed.
     pub committed_after_ms: Option<i64>,
+    /// Recent commits.
+    pub pace: CommitPace,
     /// Time at which the oldest unread record arrived; `None` if no such record is known.
     pub unread: Option<Since>,
     /// First unread record; `None` if it was not read.
@@ -156,6 +133,8 @@ pub struct GroupTimes {
     pub churn: Churn,
     /// Members over time.
     pub membership: Membership,
+    /// Commits and departures.
+    pub activity: Activity,
     /// Replacements of members.
     pub restarts: Restarts,
     /// Topics that no member read when the group was last stable.
@@ -209,6 +188,7 @@ impl GroupTimes {
             state: in_same_state.map_or(start, |previous| previous.times.state),
             churn: previous.map(|previous| Churn::of(previous, now)).unwrap_or_default(),
             membership,
+            activity: previous.map(|previous| activity(previous, now)).unwrap_or_default(),
             restarts,
             abandoned: now
                 .abandoned_topics()
@@ -217,6 +197,25 @@ impl GroupTimes {
             partitions: now.positions.iter().map(partition_times).collect_map(),
         }
     }
+}
+
+/// Adds the commits and the departure between two observations to the activity of the earlier one.
+fn activity(previous: &GroupObservation, now: &GroupObservation) -> Activity {
+    let mut activity = previous.times.activity.clone();
+    let advances = now.positions.iter().filter_map(|(partition, position)| {
+        let (before, after) = (previous.positions.get(partition)?.offset(), position.offset()?);
+        (before != Some(after)).then(|| before.map_or(0, |before| after.0.saturating_sub(before.0).max(0)))
+    });
+    if let Some(records) = advances.reduce(i64::saturating_add) {
+        activity.note_commit(now.at_ms, records);
+    }
+
+    if !now.group.members.is_empty() {
+        activity.last.left_ms = None;
+    } else if !previous.group.members.is_empty() {
+        activity.last.left_ms = Some(now.at_ms);
+    }
+    activity
 }
 
 /// Returns the arrivals in a partition that the `previous` observation lacks. If that has its topic, all records are new.
@@ -308,12 +307,14 @@ fn progress(
     };
     let Some(earlier) = earlier else { return times };
 
+    times.pace = earlier.times.pace;
     if earlier.position.offset() == position.offset() {
         times.committed = earlier.times.committed;
         times.committed_after_ms = earlier.times.committed_after_ms;
         times.after_commit = earlier.after_commit();
     } else {
         times.committed.is_exact = true;
+        times.pace.note(at_ms);
         times.committed_after_ms = Some(earlier.at_ms);
     }
 

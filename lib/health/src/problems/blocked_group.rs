@@ -127,7 +127,12 @@ mod tests {
     fn open_transaction_blocks_after_the_marker_of_an_earlier_one() {
         let mut case = case(observation(0, Some(6), 0, 7, 10), observation(6_000, Some(6), 0, 7, 12));
         assert_eq!(diagnosis(&case).0, "stuck");
-        let record = kr_client::admin::RecordTime { offset: Offset(7), timestamp_ms: None, fetched_bytes: 0 };
+        let record = kr_client::admin::RecordTime {
+            offset: Offset(7),
+            timestamp_ms: None,
+            fetched_bytes: 0,
+            bytes_per_offset: 100,
+        };
         case.second
             .times
             .partitions

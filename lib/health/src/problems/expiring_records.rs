@@ -1,4 +1,5 @@
-//! Retention is about to delete records that a group has not read.
+//! Retention is about to delete records that a group has not read. A loss cannot be made up for, so this ranks before a
+//! late group.
 
 use std::time::Duration;
 
@@ -16,7 +17,7 @@ use crate::symptoms::check::{Check, Rule};
 use crate::symptoms::groups::{LAG_DATA, problems};
 
 pub(super) const PROBLEM: Problem = Problem::of_group(
-    240,
+    204,
     &[CHECK.id],
     GroupRule {
         findings: &[FindingId::Expiring],

@@ -15,6 +15,7 @@ use crate::check_id::CheckId;
 use crate::group::alarms::LateAlarm;
 use crate::group::catch_up::{BacklogChange, NEW_LOW_WITHIN_MS};
 use crate::group::finding::{note, problem};
+use crate::group::progress::awaits_commit;
 use crate::group::{
     COMMIT_INTERVAL_MS, FindingId, GroupEvidence, GroupFinding, GroupObservation, GroupProblem, Limit,
     MARKERS_MAX, NAMED_AFTER_MS, NextRecord, Since, rarely_committed_within_ms,
@@ -35,7 +36,7 @@ pub(crate) const CHECK: Check = Check {
 };
 
 /// Start of the ids that Kafka's console consumer makes up. People stop it when they have seen enough.
-const CONSOLE_CONSUMER: &str = "console-consumer-";
+pub(super) const CONSOLE_CONSUMER: &str = "console-consumer-";
 
 const FAILED_FETCH: &str = "the records after the committed offset could not be fetched";
 
@@ -57,7 +58,7 @@ pub(crate) fn alarm(case: &GroupEvidence) -> Option<LateAlarm> {
     partitions.extend(was_late.filter(|partition| is_wait_unknown(case, partition, limit)).cloned());
     if limit == Limit::WithMembers {
         let excused = excused_backlogs(case);
-        partitions.retain(|partition| !excused.contains(partition));
+        partitions.retain(|partition| !excused.contains(partition) && !awaits_commit(seen, partition));
     }
     partitions.sort_by_cached_key(|partition| (Reverse(waited_ms(seen, partition)), partition.clone()));
     partitions.dedup();

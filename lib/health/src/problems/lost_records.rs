@@ -142,8 +142,12 @@ mod tests {
 
     #[test]
     fn expiry_of_the_last_offset_is_a_loss_only_if_it_was_a_record() {
-        let record =
-            NextRecord::Found(RecordTime { offset: Offset(9), timestamp_ms: None, fetched_bytes: 0 });
+        let record = NextRecord::Found(RecordTime {
+            offset: Offset(9),
+            timestamp_ms: None,
+            fetched_bytes: 0,
+            bytes_per_offset: 100,
+        });
         for (next, is_alarm) in
             [(Some(record), Some(true)), (Some(NextRecord::Missing), None), (None, Some(false))]
         {

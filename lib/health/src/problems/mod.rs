@@ -20,10 +20,12 @@ pub(crate) mod missing_group;
 pub(crate) mod no_answer;
 pub(crate) mod no_offsets_topic;
 pub(crate) mod rebalance_loop;
+pub(crate) mod slow_answers;
 pub(crate) mod slow_group;
 pub(crate) mod slow_replication;
 pub(crate) mod split_quorum;
 pub(crate) mod stopped_group;
+pub(crate) mod stopped_writes;
 pub(crate) mod stuck_group;
 pub(crate) mod stuck_rebalance;
 pub(crate) mod throttle;
@@ -69,6 +71,7 @@ impl CauseKind {
             Self::MissingGroup => &missing_group::PROBLEM,
             Self::StuckGroup => &stuck_group::PROBLEM,
             Self::StoppedGroup => &stopped_group::PROBLEM,
+            Self::StoppedWrites => &stopped_writes::PROBLEM,
             Self::SlowGroup => &slow_group::PROBLEM,
             Self::FlappingBroker => &flapping_broker::PROBLEM,
             Self::ExpiringCertificate => &expiring_certificate::PROBLEM,

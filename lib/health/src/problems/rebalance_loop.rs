@@ -84,6 +84,20 @@ mod tests {
     }
 
     #[test]
+    fn repeated_deployments_of_static_members_are_no_loop() {
+        let mut group = Watched::default();
+        for second in (0..600).step_by(5) {
+            let members = [0, 1, 2].map(|index| {
+                let mut instance =
+                    member(&format!("{index}-{}", (second + 25 * i64::from(index)) / 75), &[index]);
+                instance.instance_id = Some(format!("shop-{index}"));
+                instance
+            });
+            assert_eq!(find(&group.see(second, "Stable", members.into(), &[second; 3])), None, "{second}");
+        }
+    }
+
+    #[test]
     fn instances_that_fence_each_other_make_a_loop() {
         let mut group = Watched::default();
         let [.., case] = [10, 20, 30].map(|second| {

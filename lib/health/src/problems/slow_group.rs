@@ -59,7 +59,7 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let (reason, advice) = match ReadQuota::explaining(case, &owners) {
         Some(quota) => {
             evidence.insert(0, quota.evidence());
-            (Some(quota.reason()), ReadQuota::advice())
+            (Some(quota.reason()), quota.advice())
         }
         None => {
             evidence.splice(1..1, possible_quota(case, &owners));

@@ -8,12 +8,13 @@ use kr_wire::ids::NodeId;
 
 use super::declaration::Problem;
 use crate::cause::Cause;
+use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::links::{Explained, Links};
 
 pub(super) const LINK: Problem = Problem::of_cluster(150, &[]);
-pub(super) const BROKER: Problem = Problem::of_cluster(160, &[]);
+pub(super) const BROKER: Problem = Problem::of_cluster(160, &[CheckId::SlowBroker]);
 
 /// Broker with the others to which its replication lags.
 struct Suspect {

@@ -1,12 +1,14 @@
 //! A group has unread records, but no members and no commits.
 //!
-//! A forgotten group, a batch job between two runs and a service whose consumers have died all look like this. A client
-//! cannot tell them apart, so this is a note unless the group is late.
+//! A forgotten group, a batch job between two runs and a service whose consumers have died all look like this. Only their
+//! earlier commits tell them apart, and a service may be stopped on purpose. So this is a note unless the group is late.
 
+use kr_client::admin::TopicPartition;
 use kr_kafka::finding::Severity;
 use kr_text::list::and_more;
 
 use super::declaration::{GroupRule, Problem};
+use super::late_group::CONSOLE_CONSUMER;
 use crate::check_id::CheckId;
 use crate::group::finding::{note, problem};
 use crate::group::progress::stands_still;
@@ -40,9 +42,10 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     }
 
     let lag = seen.total();
-    let evidence = vec![format!("state {}, no members, lag {lag}", seen.group.state)];
+    let mut evidence = vec![format!("state {}, no members, lag {lag}", seen.group.state)];
+    evidence.extend(seen.times.activity.last().describe_absence(seen.at_ms));
     let has_records = seen.positions.keys().any(|at| seen.lag(at) > Some(0) && !case.has_only_markers(at));
-    if case.has_committed() {
+    if is_committing(case) {
         return commits_without_members(case, evidence, has_records);
     }
     lag.at_least()?;
@@ -58,13 +61,36 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     }
 }
 
+/// Returns true if a group without members was seen to commit, or is between two of its usual commits.
+pub(crate) fn is_committing(case: &GroupEvidence) -> bool {
+    let seen = &case.second;
+    case.has_committed()
+        || seen.times.activity.last().is_commit_without_members()
+            && seen.positions.keys().any(|partition| is_on_time(case, partition))
+}
+
+/// Returns true if the last commit in a partition was no longer ago than usual.
+fn is_on_time(case: &GroupEvidence, partition: &TopicPartition) -> bool {
+    case.second.times.partitions.get(partition).is_some_and(|times| times.pace.is_on_time(case.second.at_ms))
+}
+
+/// Returns the time at which the group has stopped, if it was a service and that is news.
+pub(crate) fn stopped_ms(case: &GroupEvidence) -> Option<i64> {
+    let seen = &case.second;
+    if !seen.group.members.is_empty() || seen.group.id.starts_with(CONSOLE_CONSUMER) {
+        return None;
+    }
+    seen.times.activity.stopped_ms(seen.at_ms, seen.total().at_least()?)
+}
+
 /// Describes a group whose consumers assign partitions themselves. If one of several has died, its partitions stand still.
 fn commits_without_members(
     case: &GroupEvidence,
     evidence: Vec<String>,
     has_records: bool,
 ) -> Option<GroupFinding> {
-    let still: Vec<_> = case.read_partitions().filter(|partition| stands_still(case, partition)).collect();
+    let is_still = |partition: &&_| stands_still(case, partition) && !is_on_time(case, partition);
+    let still: Vec<_> = case.read_partitions().filter(is_still).collect();
     let Some(first) = still.first() else {
         let advice =
             "its consumers have just left or assign partitions themselves, or its offsets were reset";
@@ -100,6 +126,16 @@ mod tests {
         case.first.group.members.clear();
         case.second.group.members.clear();
         assert_eq!(diagnosis(&case), ("working", vec!["no-members".to_owned()]));
+    }
+
+    #[test]
+    fn group_without_members_works_until_it_misses_a_commit() {
+        for (until, verdict) in [(400, "working"), (460, "dead")] {
+            let mut group = Watched { has_timestamps: true, ..Watched::default() };
+            let see = |second: i64| group.see(second, "Empty", Vec::new(), &[(second / 45 * 45).min(360)]);
+            let case = (0..=until).step_by(5).map(see).reduce(|_, newer| newer).unwrap();
+            assert_eq!(diagnosis(&case).0, verdict);
+        }
     }
 
     #[test]

@@ -1,19 +1,23 @@
 //! A group makes no progress in a partition.
 //!
-//! It may hang, fail on a record or only commit rarely. The offsets look the same, so the advice never blames a record.
+//! It may hang or fail on a record. The offsets look the same, so the advice never blames a record. Unless its earlier commits
+//! are known, it may also commit rarely.
 
 use std::collections::BTreeSet;
 
 use kr_client::admin::{GroupMember, GroupType, TopicPartition};
 use kr_kafka::finding::Severity;
 use kr_text::count::counted;
+use kr_text::duration::{millis, show_duration};
 use kr_text::list::and_more;
 use kr_text::shell::option;
 
 use super::declaration::{GroupRule, Problem};
 use crate::check_id::CheckId;
 use crate::group::finding::{note, problem};
-use crate::group::progress::{StalledPartition, keeps_committing, left_behind, stalled_partitions};
+use crate::group::progress::{
+    StalledPartition, keeps_committing, left_behind, missed_interval_ms, stalled_partitions,
+};
 use crate::group::quota::{ReadQuota, possible_quota};
 use crate::group::{FindingId, GroupEvidence, GroupFinding, GroupProblem, Since};
 use crate::kind::CauseKind;
@@ -40,6 +44,7 @@ pub(crate) const CHECK: Check = Check {
 
 fn title(name: &str, problem: &GroupProblem) -> String {
     match &problem.reason {
+        None if problem.is_overdue => format!("{name} is stuck"),
         None => format!("{name} is stuck, or commits rarely"),
         Some(reason) => format!("{name} leaves records unread: {reason}"),
     }
@@ -65,15 +70,20 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
     let left_behind = left_behind(case);
     let (reason, mut advice) = if let Some(quota) = ReadQuota::explaining(case, &owners) {
         evidence.insert(0, quota.evidence());
-        (Some(quota.reason()), ReadQuota::advice())
+        (Some(quota.reason()), quota.advice())
     } else if let Some(first) = stalled.iter().find(|stalled| left_behind.contains(stalled.partition)) {
         let partitions = and_more(&first.partition.to_string(), left_behind.len() - 1);
         (Some(format!("it leaves {partitions} behind")), advice_for(case, first))
     } else {
         // A quota that is only possible comes second, after the first stalled partition.
-        evidence.splice(1..1, possible_quota(case, &owners));
+        let missed_ms = missed_interval_ms(case, stalled.iter().map(|stalled| stalled.partition));
+        let habit = missed_ms
+            .map(|interval_ms| format!("it used to commit every {}", show_duration(millis(interval_ms))));
+        evidence.splice(1..1, possible_quota(case, &owners).into_iter().chain(habit));
         let possible = if case.second.times.churn.has_lost_member(case.second.at_ms) {
             "its members leave before they commit, as when they crash or exceed max.poll.interval.ms"
+        } else if missed_ms.is_some() {
+            "it hangs, exceeds max.poll.interval.ms, fails on a record, or may no longer read the topic"
         } else {
             "it commits rarely, hangs, exceeds max.poll.interval.ms, fails on a record, or may no longer read the topic"
         };
@@ -285,19 +295,6 @@ mod tests {
             let advice = find(&cases.reduce(|_, newer| newer).unwrap()).unwrap().advice;
 
             assert_eq!(advice.contains("members leave"), has_left, "{advice}");
-        }
-    }
-
-    #[test]
-    fn only_a_low_quota_of_the_member_explains_a_standstill() {
-        for (client_id, rate, reason) in [
-            ("client-a", 2_048.0, Some("a quota of 2.00 KiB/s applies to it")),
-            ("client-a", 1e8, None),
-            ("other", 2_048.0, None),
-        ] {
-            let mut case = case(observation(0, Some(4), 0, 10, 10), observation(6_000, Some(4), 0, 12, 12));
-            case.quotas = Some(read_quota(client_id, rate).into());
-            assert_eq!(case.findings()[0].reason.as_deref(), reason, "{client_id} {rate}");
         }
     }
 

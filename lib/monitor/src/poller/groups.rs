@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_client::{Client, Error};
-use kr_collect::RecordLookup;
+use kr_collect::{PastDepth, RecordLookup};
 use kr_health::{
     Expectations, GroupEvidence, GroupFinding, GroupHistory, GroupObservation, GroupSummary, GroupVerdict,
     NextRecord, PartitionOwner, PartitionTimes, is_rebalancing,
@@ -34,8 +34,6 @@ const RECORDS: RecordLookup = RecordLookup { rounds: 3, bytes: 512 * 1024 };
 /// Maximum time for these reads. The lag in records must not wait for a slow disk.
 const RECORDS_WAIT: Duration = Duration::from_millis(1_500);
 
-/// Maximum number of records of `__consumer_offsets` that one poll reads for the past of groups.
-const PAST_RECORDS_MAX: usize = 2_000;
 /// Time between two reads of the past of a group.
 const PAST_INTERVAL_MS: i64 = 30_000;
 /// The same after a failure. Brokers log every denial.
@@ -326,9 +324,9 @@ impl GroupRequest {
             evidence.hidden = hidden.as_deref().map(str::to_owned).or(of_members);
             evidence_by_group.push(evidence);
         }
+        kr_collect::add_group_facts(client, &mut evidence_by_group).await;
         let detailed = evidence_by_group.iter_mut().filter(|evidence| details.include(evidence));
         add_pasts(client, detailed.collect(), &mut histories).await;
-        kr_collect::add_group_facts(client, &mut evidence_by_group).await;
 
         let mut summaries = Vec::with_capacity(evidence_by_group.len());
         for evidence in &evidence_by_group {
@@ -343,12 +341,15 @@ impl GroupRequest {
 
 /// Reads the past of the groups that need it and are due, and keeps it in their histories.
 async fn add_pasts(client: &Client, mut cases: Vec<&mut GroupEvidence>, histories: &mut Histories) {
-    cases.retain(|case| {
-        let history = histories.get(case.second.group.id.as_str());
-        history.is_some_and(|history| history.past_due_ms <= case.second.at_ms) && case.needs_past()
-    });
+    let due_ms = |case: &GroupEvidence| {
+        histories.get(case.second.group.id.as_str()).map(|history| history.past_due_ms)
+    };
+    cases.retain(|case| due_ms(case).is_some_and(|due_ms| due_ms <= case.second.at_ms) && case.needs_past());
+    // After its first read, the observations continue the past of a group.
+    let has_new_group = cases.iter().any(|case| due_ms(case) == Some(0));
+    let depth = if has_new_group { PastDepth::Long } else { PastDepth::Recent };
     let borrowed = cases.iter_mut().map(|case| &mut **case).collect();
-    let is_read = kr_collect::add_group_pasts(client, borrowed, PAST_RECORDS_MAX).await;
+    let is_read = kr_collect::add_group_pasts(client, borrowed, depth).await;
 
     let pause_ms = if is_read { PAST_INTERVAL_MS } else { PAST_RETRY_MS };
     for case in cases {

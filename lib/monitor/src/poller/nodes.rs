@@ -4,13 +4,15 @@ use std::time::Duration;
 
 use kr_client::admin::QuorumStatus;
 use kr_collect::{CertificateReader, NodeRequest, ThrottleWatch};
-use kr_health::{Fact, Facts, Missing, ReplicaProgress};
+use kr_health::{ConfigChange, ConfigChanges, Fact, Facts, Missing, ReplicaProgress, ResponseTimes};
 use kr_maps::CollectMap;
 use kr_wire::ids::NodeId;
 
 use super::Poller;
 use super::schedule::PollTask;
-use crate::snapshot::Broker;
+use crate::clock::system_time;
+use crate::event::{Change, Event};
+use crate::snapshot::{Broker, BrokerPulse};
 
 /// Time between two polls while a node is missing.
 const WHILE_MISSING: Duration = Duration::from_secs(5);
@@ -25,6 +27,34 @@ pub(super) struct NodeWatch {
     asked_for: Trouble,
     certificates: CertificateReader,
     throttles: ThrottleWatch,
+    response_times: ResponseTimes,
+    config_changes: ConfigChanges,
+}
+
+impl NodeWatch {
+    /// Adds the response time of a broker, or forgets those of one that does not answer.
+    pub(super) fn note_pulse(&mut self, pulse: &BrokerPulse) {
+        match pulse.round_trip {
+            Ok(took) => self.response_times.add(pulse.id, took),
+            Err(_) => self.response_times.forget(pulse.id),
+        }
+    }
+
+    /// Follows the changes of the configs of topics.
+    pub(super) fn note_event(&mut self, event: &Event) {
+        match &event.change {
+            Change::Config { resource, key, value } if let Some(topic) = resource.strip_prefix("topic ") => {
+                self.config_changes.add(ConfigChange {
+                    topic: topic.to_owned(),
+                    key: key.to_string(),
+                    value: value.as_deref().map(str::to_owned),
+                    at_ms: event.when.latest().0,
+                });
+            }
+            Change::TopicDeleted { topic } => self.config_changes.forget(topic),
+            _ => {}
+        }
+    }
 }
 
 /// Signs of a failure. Nodes are asked again when they change.
@@ -34,6 +64,8 @@ struct Trouble {
     has_quorum: bool,
     is_quorum_lost: bool,
     lacks_replicas: bool,
+    slow: Vec<NodeId>,
+    has_config_changes: bool,
 }
 
 impl Poller {
@@ -49,6 +81,11 @@ impl Poller {
             ..Facts::unread()
         });
         request.certificates = self.nodes.certificates.clone();
+        request.response_times = self.nodes.response_times.clone();
+        // A leader that does not answer would delay the lookups.
+        if self.silent.is_empty() {
+            request.config_changes = self.nodes.config_changes.suspects(system_time().0);
+        }
         request.throttles = Some(self.nodes.throttles.clone());
         request.lagging_topics =
             self.configs.unhealthy().take(NodeRequest::TOPICS_MAX).map(str::to_owned).collect();
@@ -80,6 +117,8 @@ impl Poller {
             has_quorum: request.quorum.is_some(),
             is_quorum_lost: request.is_quorum_lost,
             lacks_replicas: !request.lagging_topics.is_empty(),
+            slow: request.response_times.slow().iter().map(|slow| slow.id).collect(),
+            has_config_changes: !request.config_changes.is_empty(),
         };
         if trouble != self.nodes.asked_for {
             self.polls.ask_now(PollTask::Nodes);

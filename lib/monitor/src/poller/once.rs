@@ -108,7 +108,7 @@ fn pulses(facts: &Facts, applied: &BTreeMap<NodeId, Option<Offset>>) -> Vec<Brok
     let answering = applied.iter().map(|(&id, offset)| BrokerPulse {
         id,
         applied: offset.ok_or(UnknownReason::NotAsked),
-        // The time is not measured, and no figure shows it.
+        // Figures show the response times of the facts about the nodes.
         round_trip: Ok(Duration::ZERO),
     });
     let silent = facts.unreachable.iter().map(|(&id, why)| {

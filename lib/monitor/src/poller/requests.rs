@@ -72,14 +72,13 @@ pub(super) async fn why_no_quorum(client: &Client) -> UnknownReason {
 
 /// Asks a broker about itself, and also returns its mode. A failure is a result as well.
 pub async fn pulse(client: &Client, id: NodeId) -> (BrokerPulse, Option<Mode>) {
-    let began = Instant::now();
-    match client.node_versions_now(Route::Broker(id)).await {
-        Ok(versions) => {
+    match client.timed_versions(id).await {
+        Ok((versions, took)) => {
             let missing = || {
                 UnknownReason::Unsupported("the broker does not report which metadata it has applied".into())
             };
             let applied = versions.applied_offset().map(Offset).ok_or_else(missing);
-            (BrokerPulse { id, applied, round_trip: Ok(began.elapsed()) }, convert::mode(&versions))
+            (BrokerPulse { id, applied, round_trip: Ok(took) }, convert::mode(&versions))
         }
         Err(error) => {
             let gap = convert::gap(&error);

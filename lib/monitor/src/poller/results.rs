@@ -158,6 +158,7 @@ impl Poller {
             Observation::Pulses(seen) => {
                 for pulse in &seen.value {
                     self.note_pulse(pulse.id, pulse.round_trip.is_ok());
+                    self.nodes.note_pulse(pulse);
                 }
             }
             Observation::Transactions(seen) => {
@@ -230,6 +231,7 @@ impl Poller {
     pub(super) fn update_from_events(&mut self, events: &[Event]) {
         let now = self.now();
         for event in events {
+            self.nodes.note_event(event);
             if self.configs.apply_event(event, now) && self.is_shown(&event.change) {
                 self.polls.ask_now(PollTask::Configs);
                 self.polls.ask_now(PollTask::EffectiveConfigs);

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use kr_client::admin::{
     AclFilter, ConfigEntry, ConfigSource, ConfigTarget, Listing, TransactionFilter, is_open_transaction,
@@ -10,7 +11,9 @@ use kr_client::admin::{
 use kr_client::{Client, ErrorCode};
 use kr_maps::CollectMap;
 use kr_ops::reassign::progress::{MoveProgress, progress};
+use kr_ops::topic::writes::LastWrite;
 use kr_wire::ids::NodeId;
+use tokio::time::timeout;
 
 use super::convert;
 use crate::snapshot::unrecorded::{AclList, EffectiveConfig, EffectiveConfigs, Readers, TransactionList};
@@ -18,6 +21,9 @@ use crate::snapshot::{Broker, Known, UnknownReason};
 
 /// Maximum number of transactional ids that a poll describes.
 const DESCRIBED_MAX: usize = 2_000;
+
+/// Maximum time for the leaders of a topic to report its last write.
+const LAST_WRITE_WAIT: Duration = Duration::from_secs(1);
 
 /// Returns the groups of all topics. Brokers that are `silent` are not asked.
 pub async fn readers(client: &Client, brokers: &[Broker], silent: &BTreeSet<NodeId>) -> Readers {
@@ -42,21 +48,27 @@ pub async fn readers(client: &Client, brokers: &[Broker], silent: &BTreeSet<Node
     readers
 }
 
-/// Returns all configs of a topic.
+/// Returns all configs of a topic, and its last write.
 pub async fn configs(client: &Client, topic: Arc<str>) -> EffectiveConfigs {
     let config = |entry: ConfigEntry| EffectiveConfig {
         name: entry.name.into(),
         value: if entry.is_sensitive { None } else { entry.value.map(Arc::from) },
         source: entry.source,
     };
-    let configs = match client.describe_configs(&ConfigTarget::Topic(topic.to_string())).await {
+    let last_write = async {
+        let (_, described) = client.describe_topics(&[&topic]).await.ok()?.into_iter().next()?;
+        timeout(client.patience(LAST_WRITE_WAIT), LastWrite::of(client, &described.ok()?)).await.ok()
+    };
+    let target = ConfigTarget::Topic(topic.to_string());
+    let (configs, last_write) = tokio::join!(client.describe_configs(&target), Box::pin(last_write));
+    let configs = match configs {
         Ok(mut entries) => {
             entries.sort_by_key(|entry| entry.source != ConfigSource::Topic);
             Ok(entries.into_iter().map(config).collect())
         }
         Err(error) => Err(convert::gap(&error)),
     };
-    EffectiveConfigs { topic, configs }
+    EffectiveConfigs { topic, configs, last_write: last_write.unwrap_or_default() }
 }
 
 /// Returns all transactional ids. The `selected` one is described even if the list is long.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use kr_client::admin::{Acl, ConfigSource, TransactionDescription, TransactionListing};
+use kr_ops::topic::writes::LastWrite;
 use kr_wire::ids::{LeaderEpoch, Offset};
 
 use super::move_sizes::{MoveProgress, MoveSizes};
@@ -58,6 +59,8 @@ pub struct EffectiveConfigs {
     pub topic: Arc<str>,
     /// Configs that are set on the topic, then the others; each part by name.
     pub configs: Known<Vec<EffectiveConfig>>,
+    /// Last write to the topic, which the same poll looks up.
+    pub last_write: LastWrite,
 }
 
 /// Config with the value in effect.
@@ -146,6 +149,12 @@ impl Unrecorded {
     pub fn configs_of(&self, topic: &str) -> Option<(Time, &Known<Vec<EffectiveConfig>>)> {
         let (at, found) = self.configs.as_ref().filter(|(_, found)| *found.topic == *topic)?;
         Some((*at, &found.configs))
+    }
+
+    /// Describes the last write of a topic as of its poll, if it is the topic that was polled last.
+    pub fn last_write_of(&self, topic: &str) -> Option<String> {
+        let (at, found) = self.configs.as_ref().filter(|(_, found)| *found.topic == *topic)?;
+        Some(found.last_write.describe(jiff::Timestamp::from_millisecond(at.0).ok()?))
     }
 }
 

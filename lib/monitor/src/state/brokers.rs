@@ -1,5 +1,7 @@
 //! Gathers the observations about a broker, from which [`kr_health`] derives its state.
 
+use std::time::Duration;
+
 use kr_health::nodes::Process;
 use kr_health::{BrokerEvidence, BrokerState, CauseKind, is_leader_lost};
 use kr_wire::ids::NodeId;
@@ -20,6 +22,11 @@ impl ClusterState {
             silence: (self.is_silent(id) || self.is_misrouted(id)).then(String::new),
             store: self.profile().store,
         })
+    }
+
+    /// Returns the mean of the recent response times of a broker that answers.
+    pub fn response_time(&self, id: NodeId) -> Option<Duration> {
+        self.watched.nodes.as_ref()?.value.0.response_times.mean(id).filter(|_| !self.is_silent(id))
     }
 
     /// Returns true if the process of a broker has ended.

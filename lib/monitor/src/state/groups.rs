@@ -179,6 +179,7 @@ impl ClusterState {
             problem: Some(problem),
             other_problems: Vec::new(),
             unknown_lateness: None,
+            last: kr_health::LastActivity::default(),
             findings: Vec::new(),
         })
     }
@@ -306,6 +307,7 @@ mod tests {
             problem: Some(problem.clone()),
             other_problems: Vec::new(),
             unknown_lateness: None,
+            last: kr_health::LastActivity::default(),
             findings: Vec::new(),
         })
     }

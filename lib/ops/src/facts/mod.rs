@@ -147,7 +147,13 @@ impl Reading {
             reading.add_nodes(NodeAnswers::ask(client, BTreeSet::new()).await);
             reading.facts.nodes = node_details(client, wanted, &reading.facts, &mut reading.gaps).await;
         } else {
-            Box::pin(reading.read_from_brokers(client, wanted)).await?;
+            let brokers = client.view().brokers().map(|broker| broker.id).collect();
+            let timing = async {
+                Ok(kr_collect::response_times(client, brokers, client.patience(NODE_TIMEOUT)).await)
+            };
+            let ((), times) =
+                tokio::try_join!(Box::pin(reading.read_from_brokers(client, wanted)), Box::pin(timing))?;
+            reading.facts.nodes.response_times = times;
         }
         reading.gaps.mark(&mut reading.facts);
         reading.find_missing_groups(&wanted.expectations);
@@ -243,6 +249,12 @@ impl Reading {
         );
         gaps.into_iter().for_each(|gaps| self.gaps.merge(gaps));
         second_look::confirm_lag(client, &mut self.facts).await;
+        // A leader that does not answer would delay the lookups.
+        if self.facts.unreachable.is_empty() {
+            let suspects = self.facts.history.config_changes.suspects(self.facts.now_ms);
+            self.facts.nodes.writes_before_changes =
+                Box::pin(kr_collect::writes_before_changes(client, &suspects)).await;
+        }
         Ok(())
     }
 }

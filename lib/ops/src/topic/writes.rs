@@ -5,14 +5,19 @@
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use kr_client::admin::{FoundOffset, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::{Client, Error};
 use kr_maps::CollectMap;
+use kr_text::local_time::show_age;
 use kr_wire::fetch::IsolationLevel;
 
 use super::measure::{Ends, all_partitions};
 use crate::report::Failure;
+
+/// Time by which the clock of a producer may be ahead.
+const CLOCK_DIFFERENCE_MS: i64 = 60_000;
 
 /// Last write to a topic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,6 +33,32 @@ pub enum LastWrite {
     /// A partition cannot be read, or the records have no timestamps.
     #[default]
     Unknown,
+}
+
+impl LastWrite {
+    /// Looks up the last write to a topic.
+    pub async fn of(client: &Client, topic: &Topic) -> Self {
+        Writes::read(client, &[topic]).await.last(topic)
+    }
+
+    /// Returns its time in milliseconds since 1970, unless a timestamp in the future hides it.
+    pub fn time_ms(self, now: Timestamp) -> Option<i64> {
+        match self {
+            Self::At(ms) if ms <= now.as_millisecond() + CLOCK_DIFFERENCE_MS => Some(ms),
+            _ => None,
+        }
+    }
+
+    /// Describes it at a time, such as `47m ago`.
+    pub fn describe(self, now: Timestamp) -> String {
+        match self {
+            Self::At(ms) if self.time_ms(now).is_some() => show_age(ms, now),
+            Self::At(_) => "unknown, a record has a timestamp in the future".to_owned(),
+            Self::Never => "never".to_owned(),
+            Self::Deleted => "unknown, its records are deleted".to_owned(),
+            Self::Unsupported | Self::Unknown => "unknown".to_owned(),
+        }
+    }
 }
 
 /// Evidence of a write in a period that ends now.
@@ -165,4 +196,16 @@ pub(super) fn highest_timestamp(topic: &Topic, newest: &Lookups) -> LastWrite {
         }
     }
     highest.map_or(LastWrite::Unknown, LastWrite::At)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn timestamp_in_the_future_leaves_the_last_write_unknown() {
+        let describe = |ms| LastWrite::At(ms).describe(Timestamp::UNIX_EPOCH);
+        assert_eq!([-120_000, 5_000].map(describe), ["2m ago", "just now"]);
+        assert!(describe(3_000_000).starts_with("unknown"));
+    }
 }

@@ -139,6 +139,7 @@ fn read_next_records(workload: &Workload, seen: &mut GroupObservation) {
                 offset: Offset(offset as i64),
                 timestamp_ms: log.entries[offset].timestamp.map(to_ms),
                 fetched_bytes: 0,
+                bytes_per_offset: 100,
             }),
             None => NextRecord::Missing,
         });
