@@ -16,6 +16,9 @@ const SPEED_OVER_MS: i64 = 60_000;
 /// Wait from which the past of a group is worth reading, unless the group is stable.
 const UNSETTLED_WAIT_MS: i64 = 15_000;
 
+/// Time of a commit, and its offset.
+type Commit = (i64, Offset);
+
 /// Record of `__consumer_offsets` about a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum GroupChange {
@@ -89,8 +92,8 @@ impl GroupPast {
     }
 
     /// Returns the commits that changed the offset of each partition with their times, and the activity of the whole group.
-    fn commits(&self) -> (BTreeMap<&TopicPartition, Vec<(i64, Offset)>>, Activity) {
-        let mut by_partition: BTreeMap<_, Vec<(i64, Offset)>> = BTreeMap::new();
+    fn commits(&self) -> (BTreeMap<&TopicPartition, Vec<Commit>>, Activity) {
+        let mut by_partition: BTreeMap<_, Vec<Commit>> = BTreeMap::new();
         let mut activity = Activity::default();
         activity.last.commit = (self.since_ms > 0).then_some(Since { at_ms: self.since_ms, is_exact: false });
         for (at_ms, change) in &self.changes {
@@ -116,7 +119,7 @@ impl GroupPast {
 }
 
 /// Returns the pace of the commits of a partition, which are in chronological order.
-fn pace_of(commits: &[(i64, Offset)], now_ms: i64) -> CommitPace {
+fn pace_of(commits: &[Commit], now_ms: i64) -> CommitPace {
     let mut pace = CommitPace::default();
     commits.iter().for_each(|(at_ms, _)| pace.note(*at_ms));
     let earlier = commits.split_last().map_or(&[][..], |(_, earlier)| earlier);
