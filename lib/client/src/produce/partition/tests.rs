@@ -446,7 +446,7 @@ fn records_that_were_passed_together_get_their_own_offsets_in_split_batches() {
     let mut next = Offset::ZERO;
     while let Some(batch) = queue.send(&rules(None)) {
         queue.acknowledge(Some(next), now);
-        next = next + i64::from(BatchHeader::parse(&batch).unwrap().count);
+        next += i64::from(BatchHeader::parse(&batch).unwrap().count);
     }
     let deliveries = receipts.iter().flat_map(|(receipt, count)| (0..*count).map(|at| receipt.delivery(at)));
     let offsets = deliveries.map(|mut delivery| delivery.try_result().unwrap().unwrap().offset.unwrap().0);
