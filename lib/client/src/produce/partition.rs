@@ -232,9 +232,11 @@ impl PartitionQueue {
                 rules.identity.map(|Identity { id, epoch }| Sequence { producer: id, epoch, number: 0 });
             (self.identity, self.acknowledged_at) = (rules.identity, None);
         }
+
         let max_bytes = self.max_bytes.unwrap_or(usize::MAX).min(rules.max_bytes).min(rules.fitting_bytes);
         let mut builder = builder(rules.codec, self.sequence_at(self.batches.len()), rules.is_transactional);
         builder.reserve(self.waiting_bytes.min(max_bytes));
+
         let mut tickets = Vec::new();
         while let Some(pending) = self.waiting.front_mut() {
             let mut count = 0;
@@ -253,6 +255,7 @@ impl PartitionQueue {
             }
             tickets.extend(self.waiting.pop_front().map(|pending| pending.tickets));
         }
+
         self.oldest = (!self.waiting.is_empty()).then(Instant::now);
         let batch = Batch { bytes: builder.build(), receivers: Receivers::Records(tickets) };
         self.batches.push_back(QueuedBatch::new(batch, since));

@@ -120,6 +120,7 @@ impl Poller {
             slow: request.response_times.slow().iter().map(|slow| slow.id).collect(),
             has_config_changes: !request.config_changes.is_empty(),
         };
+
         if trouble != self.nodes.asked_for {
             self.polls.ask_now(PollTask::Nodes);
         } else if trouble.is_quorum_lost || !trouble.missing.is_empty() {

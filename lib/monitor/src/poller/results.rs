@@ -236,6 +236,7 @@ impl Poller {
                 self.polls.ask_now(PollTask::Configs);
                 self.polls.ask_now(PollTask::EffectiveConfigs);
             }
+
             match &event.change {
                 // These polls were incomplete if they ran between the failure of the broker and its fencing.
                 Change::Fence(_) => {
@@ -249,6 +250,7 @@ impl Poller {
                 Change::Replicas { .. } if !self.follows_log => self.polls.ask_now(PollTask::Moves),
                 _ => {}
             }
+
             let Change::Leader { topic_partition, to, to_epoch: Some(epoch), .. } = &event.change else {
                 continue;
             };
