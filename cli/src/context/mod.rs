@@ -26,6 +26,7 @@ mod reports;
 pub(crate) mod review_dialog;
 mod shared_stderr;
 pub(crate) mod suggest;
+pub(crate) mod taken_report;
 pub(crate) mod unmatched;
 pub mod warnings;
 

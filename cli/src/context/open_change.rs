@@ -29,6 +29,8 @@ pub(crate) struct ChangeState {
     pub overrides: Overrides,
     /// True if the command emulates one of Kafka's scripts.
     pub is_script: bool,
+    /// Receiver of the report, while a script runs a command.
+    pub taken_report: Option<super::taken_report::TakenReport>,
     /// Change that the dry run of a dialog has shown, if the TUI runs the command.
     pub preview: Option<Arc<Preview>>,
     /// Dialog of the TUI that shows the review of this dry run.

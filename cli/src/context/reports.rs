@@ -173,12 +173,13 @@ impl Context {
             coloured: self.is_coloured(),
             width: self.io.screen().map(|screen| screen.columns),
         };
-        match (&mut self.watch.items, metrics) {
-            (_, Some(mut metrics)) => {
+        match (&mut self.change.taken_report, &mut self.watch.items, metrics) {
+            (Some(taken), _, _) => taken.receive(report.items.as_any(), report.failures),
+            (_, _, Some(mut metrics)) => {
                 metrics.require(report.failures.is_empty() && incomplete.is_empty());
                 self.io.print_result(metrics.into_text())?;
             }
-            (Some(watched), None) if self.view.format == Format::Jsonl => {
+            (_, Some(watched), None) if self.view.format == Format::Jsonl => {
                 watched.extend(render::named_items(report.items, &self.view)?)
             }
             _ => {

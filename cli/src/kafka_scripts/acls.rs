@@ -2,63 +2,33 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::Acl;
-use serde::Deserialize;
-
 use super::call::{Call, ScriptError, parse, words};
 use super::options::ScriptOptions;
 use crate::commands::Command;
 use crate::commands::acl::AclCommand;
+use crate::commands::acl::add::AclAddRow;
 use crate::error::CliError;
+use crate::output::rows::acl::AclRow;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= bootstrap-controller= command-config= authorizer-properties= add list remove \
     force topic= group= cluster? transactional-id= delegation-token= user-principal= resource-pattern-type= principal= \
     allow-principal= deny-principal= allow-host= deny-host= operation= producer consumer idempotent yes y unsafe? dry-run";
 
-#[derive(Deserialize)]
-struct ListedAcl {
-    principal: String,
-    permission: String,
-    operation: String,
-    resource_type: String,
-    resource_name: String,
-    pattern: String,
-    host: String,
-    existed: Option<bool>,
-}
-
 fn constant(name: &str) -> String {
     name.to_uppercase().replace('-', "_")
 }
 
-impl ListedAcl {
-    fn of(acl: Acl) -> Self {
-        Self {
-            principal: acl.principal,
-            permission: acl.permission.name().to_owned(),
-            operation: acl.operation.name().to_owned(),
-            resource_type: acl.resource_type.name().to_owned(),
-            resource_name: acl.resource_name,
-            pattern: acl.pattern.name().to_owned(),
-            host: acl.host,
-            existed: None,
-        }
-    }
+fn resource(acl: &AclRow) -> String {
+    let kind = constant(acl.resource_type);
+    let pattern = constant(acl.pattern);
+    format!("ResourcePattern(resourceType={kind}, name={}, patternType={pattern})", acl.resource_name)
+}
 
-    fn resource(&self) -> String {
-        let kind = constant(&self.resource_type);
-        let pattern = constant(&self.pattern);
-        format!("ResourcePattern(resourceType={kind}, name={}, patternType={pattern})", self.resource_name)
-    }
-
-    fn entry(&self) -> String {
-        let operation = constant(&self.operation);
-        let permission = constant(&self.permission);
-        format!(
-            "(principal={}, host={}, operation={operation}, permissionType={permission})",
-            self.principal, self.host
-        )
-    }
+fn entry(acl: &AclRow) -> String {
+    let AclRow { principal, host, .. } = acl;
+    let operation = constant(acl.operation);
+    let permission = constant(acl.permission);
+    format!("(principal={principal}, host={host}, operation={operation}, permissionType={permission})")
 }
 
 /// Runs `kafka-acls`: translates its options to a line of `kr acl`, and runs that once for each entry to add or remove.
@@ -91,9 +61,12 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     call.require_one_command(entries.len(), "use --deny-principal and --allow-principal in separate calls")?;
     call.connect().await?;
     for entry in entries {
-        let acls: Vec<ListedAcl> = call.changed_items(&[words(&line), words(&entry)].concat()).await?;
+        let line = [words(&line), words(&entry)].concat();
         if action == "add" {
-            print_added(call, &acls)?;
+            let rows = call.changed_items(&line).await?;
+            print_added(call, &rows)?;
+        } else {
+            call.change(&line).await?;
         }
     }
     Ok(())
@@ -132,16 +105,16 @@ fn resource_selection(options: &mut ScriptOptions, action: &str) -> Result<Vec<S
 }
 
 /// Prints the ACLs that already existed, and then the new ones.
-fn print_added(call: &mut Call, acls: &[ListedAcl]) -> Result<(), ScriptError> {
-    let (existing, new): (Vec<_>, Vec<_>) = acls.iter().partition(|acl| acl.existed == Some(true));
-    for acl in existing {
+fn print_added(call: &mut Call, rows: &[AclAddRow]) -> Result<(), ScriptError> {
+    let (existing, new): (Vec<_>, Vec<_>) = rows.iter().partition(|row| row.existed);
+    for AclAddRow { acl, .. } in existing {
         call.print_escaped(&format!(
             "Acl (pattern={}, entry={}) already exists.",
-            acl.resource(),
-            acl.entry()
+            resource(acl),
+            entry(acl)
         ))?;
     }
-    print_by_resource(call, "Adding", " ", new)
+    print_by_resource(call, "Adding", " ", new.iter().map(|row| &row.acl).collect())
 }
 
 fn resources(options: &mut ScriptOptions) -> Vec<String> {
@@ -186,7 +159,7 @@ async fn list(call: &mut Call, line: &[&str]) -> Result<(), ScriptError> {
     let (Command::Acl(AclCommand::List(args)), _) = parse(line)? else {
         return Err(CliError::internal("the line lists no ACLs").into());
     };
-    let acls = Vec::from_iter(args.find(&call.context.client().await?).await?.into_iter().map(ListedAcl::of));
+    let acls = Vec::from_iter(args.find(&call.context.client().await?).await?.iter().map(AclRow::of));
     if principals.is_empty() {
         return print_by_resource(call, "Current", "", acls.iter().collect());
     }
@@ -207,10 +180,10 @@ fn print_by_resource(
     call: &mut Call,
     verb: &str,
     padding: &str,
-    acls: Vec<&ListedAcl>,
+    acls: Vec<&AclRow>,
 ) -> Result<(), ScriptError> {
     let mut entries: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    acls.iter().for_each(|acl| entries.entry(acl.resource()).or_default().push(acl.entry()));
+    acls.iter().for_each(|acl| entries.entry(resource(acl)).or_default().push(entry(acl)));
     for (resource, entries) in entries {
         call.print_escaped(&format!("{verb} ACLs for resource `{resource}`:{padding}"))?;
         call.context.io.print_result(padding)?;

@@ -8,9 +8,7 @@ use std::time::{Duration, Instant};
 
 use clap::ArgMatches;
 use kr_ops::error::Kind;
-use kr_ops::report::Failure;
-use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use kr_ops::report::{Failure, Report};
 
 use super::consent::Consent;
 use super::options::ScriptOptions;
@@ -18,9 +16,9 @@ use crate::args::GlobalArgs;
 use crate::commands::{self, Command};
 use crate::config::{ValueSource, are_among, split};
 use crate::context::Context;
+use crate::context::taken_report::TakenReport;
 use crate::error::{CliError, Exit};
-use crate::output::Format;
-use crate::process::io::CapturedOutput;
+use crate::output::Item;
 
 /// Default of `default.api.timeout.ms`, the time for which Kafka's tools try to reach a broker. Init containers rely on it.
 const API_TIMEOUT: Duration = Duration::from_secs(60);
@@ -50,38 +48,6 @@ impl From<kr_client::Error> for ScriptError {
     fn from(error: kr_client::Error) -> Self {
         Self::Unreported(error.into())
     }
-}
-
-/// JSON output of a command of `kr`.
-#[derive(Deserialize)]
-pub(super) struct Document<T> {
-    pub(super) items: Vec<T>,
-    pub(super) errors: Vec<DocumentError>,
-}
-
-impl<T> Default for Document<T> {
-    fn default() -> Self {
-        Self { items: Vec::new(), errors: Vec::new() }
-    }
-}
-
-impl<T> Document<T> {
-    /// Returns the items, unless the command has failed for some.
-    fn into_items(self) -> Result<Vec<T>, ScriptError> {
-        self.errors
-            .into_iter()
-            .next()
-            .map_or(Ok(self.items), |error| Err(ScriptError::Reported(error.message)))
-    }
-}
-
-/// Failure that a command has already printed.
-#[derive(Deserialize)]
-pub(super) struct DocumentError {
-    /// Number of Kafka's error.
-    pub(super) code: Option<i16>,
-    pub(super) target: String,
-    pub(super) message: String,
 }
 
 /// Options and environment of a running script.
@@ -186,33 +152,57 @@ impl Call {
 
     /// Runs a command of `kr` that changes something, and prints only its warnings and errors.
     pub(super) async fn change(&mut self, words: &[&str]) -> Result<(), ScriptError> {
-        self.changed_items::<IgnoredAny>(words).await.map(drop)
+        let taken = self.take_report(words, TakenReport::without_items()).await?;
+        match taken.as_ref().and_then(TakenReport::first_failure) {
+            Some(message) => Err(ScriptError::Reported(message.to_owned())),
+            None => Ok(()),
+        }
     }
 
     /// Like [`Self::change`], and returns the items. A dry run prints them as `kr` does, and returns none.
-    pub(super) async fn changed_items<T: DeserializeOwned>(
+    pub(super) async fn changed_items<T: Item + Clone + Send + Sync>(
         &mut self,
         words: &[&str],
     ) -> Result<Vec<T>, ScriptError> {
-        self.changed_document(words).await?.into_items()
+        let Report { items, failures, .. } = self.change_report(words).await?;
+        failures.into_iter().next().map_or(Ok(items), |first| Err(ScriptError::Reported(first.message)))
     }
 
     /// Like [`Self::changed_items`], but also returns the items of a command that has failed in part.
-    pub(super) async fn changed_document<T: DeserializeOwned>(
+    pub(super) async fn change_report<T: Item + Clone + Send + Sync>(
         &mut self,
         words: &[&str],
-    ) -> Result<Document<T>, ScriptError> {
+    ) -> Result<Report<T>, ScriptError> {
+        match self.take_report(words, TakenReport::with_items::<T>()).await? {
+            Some(taken) => {
+                Ok(taken.into_report().ok_or_else(|| CliError::internal("the command has no report"))?)
+            }
+            None => Ok(Report::default()),
+        }
+    }
+
+    /// Runs a change with the script's consent, and returns the receiver of its report. A dry run has none.
+    async fn take_report(
+        &mut self,
+        words: &[&str],
+        receiver: TakenReport,
+    ) -> Result<Option<TakenReport>, ScriptError> {
         // The command would take the names of topics from standard input.
         if words[0] == "topic" && words.iter().skip_while(|word| **word != "--").any(|word| *word == "-") {
             let hint = "select an existing one in `kr topic` with --regex '[-]'";
             return Err(CliError::usage("a script cannot change a topic named -").hint(hint).into());
         }
-        let line = self.consent.added_to(words);
-        if self.consent.is_dry_run {
-            self.run(&line).await?;
-            return Ok(Document::default());
+
+        self.context.change.taken_report = (!self.consent.is_dry_run).then_some(receiver);
+        let outcome = self.run(&self.consent.added_to(words)).await;
+        let Some(mut taken) = self.context.change.taken_report.take() else { return outcome.map(|()| None) };
+        match outcome {
+            Err(ScriptError::Reported(_)) if taken.first_failure().is_some() => {}
+            Err(error) => return Err(error),
+            // Failures that do not fail the command do not fail the script.
+            Ok(()) => taken.forget_failures(),
         }
-        self.document(&line).await
+        Ok(Some(taken))
     }
 
     /// Refuses a line after `kr` that takes several commands. Each would be reviewed alone, so that a refusal could leave
@@ -229,30 +219,6 @@ impl Call {
     /// Prints the message of a change that was made, unless this is a dry run.
     pub(super) fn print_success(&mut self, line: &str) -> Result<(), ScriptError> {
         if self.consent.is_dry_run { Ok(()) } else { self.print_escaped(line) }
-    }
-
-    /// Runs a command of `kr`, and returns its items and failures instead of printing the items.
-    pub(super) async fn document<T: DeserializeOwned>(
-        &mut self,
-        words: &[&str],
-    ) -> Result<Document<T>, ScriptError> {
-        let captured = CapturedOutput::default();
-        let io = &mut self.context.io;
-        let stdout = std::mem::replace(&mut io.stdout, Box::new(captured.clone()));
-        io.stdout_is_terminal = false;
-        self.context.view.format = Format::Json;
-        let outcome = self.run(words).await;
-        self.context.io.stdout = stdout;
-        self.context.view.format = Format::default();
-        let document = serde_json::from_str::<Document<T>>(&captured.text());
-        match (outcome, document) {
-            (Err(ScriptError::Reported(_)), Ok(document)) if !document.errors.is_empty() => Ok(document),
-            (outcome, document) => {
-                outcome?;
-                // Errors that do not fail the command do not fail the script.
-                Ok(Document { errors: Vec::new(), ..document.map_err(unreadable)? })
-            }
-        }
     }
 
     /// Prints a line with names from the cluster, which must not affect a terminal.
@@ -329,10 +295,6 @@ fn addresses(list: Option<String>) -> Vec<String> {
     let with_host =
         |address: String| if address.starts_with(':') { format!("localhost{address}") } else { address };
     split(&list.unwrap_or_default()).into_iter().map(with_host).collect()
-}
-
-fn unreadable(error: serde_json::Error) -> CliError {
-    CliError::internal("cannot read the result of a command").caused_by(error)
 }
 
 /// Waits before the next attempt, unless the script is interrupted.

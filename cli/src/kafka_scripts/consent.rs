@@ -46,7 +46,8 @@ impl Consent {
     /// Adds `--dry-run` or `--yes` to a command line that starts with a noun and a verb.
     pub(super) fn added_to<'a>(&self, words: &[&'a str]) -> Vec<&'a str> {
         // A noun such as `topic config` has its verb in the third word.
-        let (command, arguments) = words.split_at(if words[1] == "config" { 3 } else { 2 });
+        let has_two_nouns = matches!(words[1], "config" | "leaders");
+        let (command, arguments) = words.split_at(if has_two_nouns { 3 } else { 2 });
         [command, self.option().as_slice(), arguments].concat()
     }
 }

@@ -1,28 +1,12 @@
 //! `kafka-leader-election`: elects preferred leaders, or leaders that are not in sync.
 
-use serde::Deserialize;
-
 use super::call::{Call, ScriptError, words};
 use super::options::ScriptOptions;
+use crate::commands::partition::elect::{ElectionOutcome, ElectionRow};
 use crate::error::CliError;
 
 pub(super) const OPTIONS: &str = "bootstrap-server= command-config= admin.config= election-type= topic= partition= \
     all-topic-partitions path-to-json-file= yes y dry-run";
-
-/// Item of `kr partition leaders elect`.
-#[derive(Deserialize)]
-struct ElectedPartition {
-    topic: String,
-    partition: i32,
-    outcome: ElectionOutcome,
-}
-
-#[derive(Clone, Copy, Deserialize, PartialEq, Eq)]
-#[serde(rename_all = "lowercase")]
-enum ElectionOutcome {
-    Elected,
-    Unchanged,
-}
 
 /// Runs `kafka-leader-election`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
@@ -38,34 +22,30 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
     call.connect().await?;
 
     let mut line = vec!["partition", "leaders", "elect", election_option];
-    line.extend(call.consent.option());
     line.extend(words(&selection));
-    if call.consent.is_dry_run {
-        return call.run(&line).await;
-    }
-    let document = call.document::<ElectedPartition>(&line).await?;
+    let report = call.change_report::<ElectionRow>(&line).await?;
 
     for (outcome, text) in [
         (ElectionOutcome::Elected, format!("Successfully completed leader election ({election})")),
         (ElectionOutcome::Unchanged, "Valid replica already elected".to_owned()),
     ] {
-        let rows = document.items.iter().filter(|row| row.outcome == outcome);
+        let rows = report.items.iter().filter(|row| row.outcome == outcome);
         let names: Vec<String> = rows.map(|row| format!("{}-{}", row.topic, row.partition)).collect();
         if !names.is_empty() {
             call.print_escaped(&format!("{text} for partitions {}", names.join(", ")))?;
         }
     }
-    if document.errors.is_empty() {
+    if report.failures.is_empty() {
         return Ok(());
     }
 
-    for error in &document.errors {
+    for error in &report.failures {
         call.print_escaped(&format!(
             "Error completing leader election ({election}) for partition: {}: {}",
             error.target, error.message
         ))?;
     }
-    Err(CliError::failed(format!("{} replica(s) could not be elected", document.errors.len())).into())
+    Err(CliError::failed(format!("{} replica(s) could not be elected", report.failures.len())).into())
 }
 
 /// Takes the options that select the partitions, and returns them as arguments of `kr`.

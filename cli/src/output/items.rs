@@ -3,6 +3,8 @@
 //! All code that formats items works with the trait [`AnyItems`]. Only its few methods are compiled for each item type,
 //! which keeps the program small and reduces build time.
 
+use std::any::Any;
+
 use kr_ops::report::{Failure, Report};
 use kr_ops::review::row::ReviewRow;
 use schemars::Schema;
@@ -38,6 +40,8 @@ pub(crate) trait AnyItems {
     fn bulk_fields(&self) -> Option<serde_json::Result<Vec<u8>>>;
     /// Returns the JSON schema of an item.
     fn schema(&self) -> Schema;
+    /// Returns the `Vec` of the items.
+    fn as_any(&self) -> &dyn Any;
 }
 
 impl<T: Item> AnyItems for Vec<T> {
@@ -75,6 +79,10 @@ impl<T: Item> AnyItems for Vec<T> {
 
     fn schema(&self) -> Schema {
         SchemaSettings::draft2020_12().for_serialize().into_generator().into_root_schema_for::<T>()
+    }
+
+    fn as_any(&self) -> &dyn Any {
+        self
     }
 }
 
@@ -138,6 +146,10 @@ impl AnyItems for TargetedItems<'_> {
 
     fn schema(&self) -> Schema {
         self.report.items.schema()
+    }
+
+    fn as_any(&self) -> &dyn Any {
+        self.report.items.as_any()
     }
 }
 

@@ -53,12 +53,12 @@ pub struct AddArgs {
     change: ChangeArgs,
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
-struct AclAddRow {
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub(crate) struct AclAddRow {
     #[serde(flatten)]
-    acl: AclRow,
+    pub acl: AclRow,
     /// True if the ACL already existed.
-    existed: bool,
+    pub existed: bool,
     #[serde(skip)]
     subject: Subject,
 }

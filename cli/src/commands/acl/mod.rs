@@ -1,6 +1,6 @@
 //! `kr acl`: manages access control lists. One file per subcommand.
 
-mod add;
+pub(crate) mod add;
 mod can;
 mod file;
 mod lint;

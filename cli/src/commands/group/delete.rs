@@ -37,9 +37,9 @@ pub struct DeleteArgs {
     change: ChangeArgs,
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
-struct GroupDeleteRow {
-    group: String,
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub(crate) struct GroupDeleteRow {
+    pub group: String,
     #[serde(rename = "type")]
     group_type: &'static str,
     state: String,

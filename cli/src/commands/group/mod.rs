@@ -5,7 +5,7 @@ pub mod committed;
 mod config;
 mod copy;
 mod create;
-mod delete;
+pub(crate) mod delete;
 mod describe;
 mod export;
 mod internal_topics;

@@ -53,21 +53,21 @@ pub struct ElectArgs {
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
-struct ElectionRow {
-    topic: String,
-    partition: i32,
+pub(crate) struct ElectionRow {
+    pub topic: String,
+    pub partition: i32,
     /// Previous leader; null if there was none.
     leader_before: Option<i32>,
     /// Leader after the election, or the expected leader in a dry run; null if unknown.
     leader: Option<i32>,
     /// `elected`, `would be elected` or `unchanged`.
     #[schemars(with = "String")]
-    outcome: ElectionOutcome,
+    pub outcome: ElectionOutcome,
 }
 
 /// Result of the election in one partition.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ElectionOutcome {
+pub(crate) enum ElectionOutcome {
     Planned,
     Elected,
     Unchanged,

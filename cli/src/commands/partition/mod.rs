@@ -1,7 +1,7 @@
 //! `kr partition`: one file per subcommand.
 
 mod describe;
-mod elect;
+pub(crate) mod elect;
 mod list;
 mod selection;
 mod verify;

@@ -3,7 +3,7 @@
 mod add_partitions;
 mod analyze;
 pub mod config;
-mod create;
+pub(crate) mod create;
 pub mod delete;
 pub mod describe;
 mod groups;

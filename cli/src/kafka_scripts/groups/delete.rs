@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use kr_client::ErrorCode;
 use kr_client::admin::{GroupType, Subscription, TopicPartition};
 use kr_ops::group::topics::{self, TopicChoice};
+use kr_ops::report::Report;
 use kr_wire::ids::PartitionId;
-use serde::Deserialize;
 
 use super::output::{PARTITION, ScriptTable, TOPIC, aborted, cell, print_error};
 use super::selection::{selected_groups, topic_choices};
-use crate::kafka_scripts::call::{Call, Document, ScriptError, joined, words};
+use crate::commands::group::delete::GroupDeleteRow;
+use crate::kafka_scripts::call::{Call, ScriptError, joined, words};
 
 /// Errors with the text that Kafka's tool prints for them, after the name of the package.
 const EXCEPTIONS: [(ErrorCode, &str); 4] = [
@@ -26,12 +27,6 @@ const EXCEPTIONS: [(ErrorCode, &str); 4] = [
          subscribed to it.",
     ),
 ];
-
-/// Item of `kr group delete`.
-#[derive(Deserialize)]
-struct DeletedGroup {
-    group: String,
-}
 
 /// Row of `--delete-offsets`.
 struct OffsetDeletion {
@@ -49,18 +44,18 @@ fn exception(code: ErrorCode) -> Option<String> {
 /// Runs `--delete`.
 pub(super) async fn groups(call: &mut Call) -> Result<(), ScriptError> {
     let names = selected_groups(call).await?;
-    let mut deleted = Document::<DeletedGroup>::default();
+    let mut deleted = Report::<GroupDeleteRow>::default();
     if !names.is_empty() {
-        deleted = call.changed_document(&[&["group", "delete", "--"], &words(&names)[..]].concat()).await?;
+        deleted = call.change_report(&[&["group", "delete", "--"], &words(&names)[..]].concat()).await?;
     }
-    let Some(first) = deleted.errors.first() else {
+    let Some(first) = deleted.failures.first() else {
         let names = names.join("', '");
         return call
             .print_success(&format!("Deletion of requested consumer groups ('{names}') was successful."));
     };
 
     print_error(call, "Deletion of some consumer groups failed:")?;
-    for error in &deleted.errors {
+    for error in &deleted.failures {
         let reason = error.code.map(ErrorCode).and_then(exception).unwrap_or_else(|| error.message.clone());
         call.print_escaped(&format!("* Group '{}' could not be deleted due to: {reason}", error.target))?;
     }

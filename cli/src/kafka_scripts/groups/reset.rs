@@ -45,8 +45,6 @@ struct Reset {
 
 /// Runs `--reset-offsets`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
-    // Listing the groups makes the context forget this.
-    let is_terminal = call.context.io.stdout_is_terminal;
     let reset = Reset::take(call).await?;
     if !reset.executes && !call.consent.is_dry_run {
         call.context.statement("without --execute, the offsets are not changed");
@@ -77,7 +75,7 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
             .await?;
     }
 
-    reset.print(call, report.items, is_terminal)?;
+    reset.print(call, report.items)?;
     call.context.print_gaps_and_failures(&report.failures);
     report.failures.into_iter().next().map_or(Ok(()), |first| Err(ScriptError::Reported(first.message)))
 }
@@ -213,13 +211,17 @@ impl Reset {
         call.print_escaped(text)
     }
 
-    fn print(&self, call: &mut Call, rows: Vec<OffsetChange>, is_terminal: bool) -> Result<(), ScriptError> {
+    fn print(&self, call: &mut Call, rows: Vec<OffsetChange>) -> Result<(), ScriptError> {
         if self.exports {
             for row in rows {
                 // The file of a single group has no column for it.
                 let group = if self.named_groups == 1 { String::new() } else { csv_field(&row.group) + "," };
                 let line = format!("{group}{},{},{}", csv_field(&row.topic), row.partition, row.new);
-                if is_terminal { call.print_escaped(&line)? } else { call.print(&line)? }
+                if call.context.io.stdout_is_terminal {
+                    call.print_escaped(&line)?
+                } else {
+                    call.print(&line)?
+                }
             }
             return call.print("");
         }

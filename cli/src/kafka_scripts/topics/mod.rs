@@ -11,9 +11,9 @@ use kr_client::admin::ConfigTarget;
 use kr_client::cluster_view::Topic;
 use kr_ops::topic::pattern::NamePattern;
 use kr_text::causes::with_causes;
-use serde::Deserialize;
 
 use super::call::{Call, ScriptError, words};
+use crate::commands::topic::create::TopicCreateRow;
 use crate::context::warnings::warn_without_controller;
 use crate::error::CliError;
 
@@ -25,11 +25,6 @@ pub(super) const OPTIONS: &str = "bootstrap-server= command-config= zookeeper= l
 /// First line of Kafka's output if the name of a new topic has a period or an underscore.
 const COLLISION_WARNING: &str = "WARNING: Due to limitations in metric names, topics with a period ('.') or underscore ('_') \
     could collide. To avoid issues it is best to use either, but not both.";
-
-#[derive(Deserialize)]
-struct CreatedTopic {
-    existed: bool,
-}
 
 /// Runs `kafka-topics`.
 pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
@@ -140,7 +135,7 @@ async fn create(call: &mut Call) -> Result<(), ScriptError> {
     if name.contains(['.', '_']) {
         call.print(COLLISION_WARNING)?;
     }
-    let created: Vec<CreatedTopic> = call.changed_items(&words(&line)).await?;
+    let created: Vec<TopicCreateRow> = call.changed_items(&words(&line)).await?;
     if created.iter().any(|topic| !topic.existed) {
         call.print(&format!("Created topic {name}."))
     } else {

@@ -68,15 +68,15 @@ pub struct CreateArgs {
     change: ChangeArgs,
 }
 
-#[derive(Debug, Serialize, JsonSchema)]
-struct TopicCreateRow {
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub(crate) struct TopicCreateRow {
     name: String,
     /// ID of the topic; null for a new topic in a dry run, and on clusters older than 2.8.
     id: Option<String>,
     partitions: Option<i32>,
     replication_factor: Option<i16>,
     /// True if the topic already existed.
-    existed: bool,
+    pub existed: bool,
     /// Requested settings that an existing topic does not have, or that could not be read.
     differences: Vec<SettingDifference>,
 }
