@@ -398,7 +398,7 @@ pub async fn probe_broker(client: &Client, address: &Address, wait: Duration) ->
 pub async fn configs(
     client: &Client,
     targets: &[ConfigTarget],
-    keys: Option<&'static [&'static str]>,
+    keys: Option<&[&str]>,
 ) -> (BTreeMap<String, Settings>, Vec<(String, Error)>) {
     let mut known = BTreeMap::new();
     let mut errors = Vec::new();

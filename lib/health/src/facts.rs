@@ -8,8 +8,9 @@ use kr_client::admin::{
 };
 use kr_client::cluster_view::{Partition, Topic};
 use kr_client::versions::Feature;
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::profile::ClusterProfile;
-use kr_kafka::throttle_keys::RATES;
+use kr_kafka::throttle_keys::{RATES, REPLICAS};
 use kr_maps::CollectMap;
 use kr_wire::ids::{NodeId, PartitionId};
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,10 @@ use crate::partition::{self, BrokerState, MinIsr, PartitionFinding, ReplicaFacts
 use crate::quorum::FaultTolerance;
 use crate::throttle_needs::StandingThrottles;
 use crate::transaction::BlockingTransaction;
+
+/// Topic configs that the rules look at.
+pub const TOPIC_KEYS: [&str; 5] =
+    [MIN_ISR, REPLICAS[0], REPLICAS[1], "cleanup.policy", "unclean.leader.election.enable"];
 
 /// Configs of a broker with the rates of its replication throttles.
 const LEADER_RATE: &str = RATES[0];
@@ -64,7 +69,7 @@ pub struct Facts {
     pub nodes: Fact<NodeFacts>,
     /// Topics with their partitions.
     pub topics: Fact<Vec<Topic>>,
-    /// Configs of topics.
+    /// Configs of topics. The rules look only at [`TOPIC_KEYS`].
     pub topic_configs: Fact<BTreeMap<String, Settings>>,
     /// Kind and release of the cluster.
     pub profile: ClusterProfile,
@@ -239,14 +244,9 @@ impl Facts {
         }
     }
 
-    /// Returns a topic config as a number.
-    pub fn topic_number(&self, topic: &str, key: &str) -> Option<i64> {
-        self.topic_configs.get(topic)?.get(key)?.value.parse().ok()
-    }
-
     /// Returns `min.insync.replicas` of a topic.
     pub fn min_isr(&self, topic: &Topic) -> Option<MinIsr> {
-        let configured = i32::try_from(self.topic_number(&topic.name, "min.insync.replicas")?).ok()?;
+        let configured = self.topic_configs.get(&topic.name)?.get(MIN_ISR)?.value.parse().ok()?;
         Some(MinIsr::new(configured, self.profile))
     }
 

@@ -46,7 +46,7 @@ pub use data::{Data, Excused, describe_missing_rights};
 pub use diagnose::{causes_of, diagnose};
 pub use expectations::{ContextCommand, Expectations};
 pub use fact::{Fact, Missing};
-pub use facts::{ConnectFacts, Facts};
+pub use facts::{ConnectFacts, Facts, TOPIC_KEYS};
 pub use group::unread::describe_unread;
 pub use group::{
     COMMITTED_WITHIN_MS, FindingId, GroupChange, GroupEvidence, GroupFinding, GroupHistory, GroupObservation,

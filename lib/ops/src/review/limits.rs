@@ -15,6 +15,10 @@ pub const DELETES: &str = "older records will be deleted";
 /// Consequence of a limit that is too low for ordinary records.
 pub const REJECTS_EVERY_BATCH: &str = "the limit is in bytes, so nearly all writes will be rejected";
 
+/// Configs that decide the effect of a change to another config of the topic.
+pub const OTHER_KEYS: [&str; 5] =
+    ["cleanup.policy", "retention.ms", "retention.bytes", "max.message.bytes", "segment.bytes"];
+
 /// Size of a batch with one record of about 30 bytes. The header of a batch alone has 61.
 const TINY_BATCH_BYTES: i64 = 100;
 
@@ -175,6 +179,7 @@ fn allows_batch_above_segment(topic: &Settings) -> bool {
 }
 
 fn limit_of(topic: &Settings, key: &str) -> Option<i64> {
+    debug_assert!(OTHER_KEYS.contains(&key), "the review does not read {key}");
     parse_limit(&topic.get(key)?.value)
 }
 

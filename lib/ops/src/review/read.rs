@@ -54,9 +54,6 @@ const BROKER_WAIT: Duration = Duration::from_secs(2);
 /// Maximum number of topics whose visibility is checked to recognise a super user.
 const PROBES_MAX: usize = 10;
 
-/// Topic configs that decide the consequences of a reassignment. All configs of thousands of topics take much memory.
-const KEYS_OF_MOVES: &[&str] = &[MIN_ISR, REPLICAS[0], REPLICAS[1]];
-
 /// Reads everything that the review of these changes needs. Fails if this user may not set their throttle.
 pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsError> {
     // The changes were planned for the topics that the client has seen until now.
@@ -66,9 +63,8 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
 
     // Reading the ACLs discards the client's notes of data that it could not read, so it comes first.
     let access = access(client, changes).await?;
-    let only_moves = changes.iter().all(|change| matches!(change, Change::MoveReplicas(_)));
-    let keys = only_moves.then_some(KEYS_OF_MOVES);
-    let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, keys).await? };
+    let keys = judged_keys(changes);
+    let mut state = State { now: Timestamp::now(), access, ..partitions(client, changes, &keys).await? };
     identities.add_replicas(changes, &state.facts.under_way);
     read_offline_partitions(client, &mut state).await;
     if changes.iter().any(can_change_leaders) {
@@ -85,6 +81,18 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
     identities.add_known_topics(client, changes);
     optional(client, identities.add_topics_of_offsets(client, changes)).await;
     Ok(State { identities, ..state })
+}
+
+/// Returns the topic configs that the review looks at. All configs of thousands of topics take much time and memory.
+fn judged_keys(changes: &[Change]) -> Vec<&str> {
+    let mut keys = BTreeSet::from(kr_health::TOPIC_KEYS);
+    for change in changes {
+        if let Change::SetConfigs(edits, _) = change {
+            keys.extend(limits::OTHER_KEYS);
+            keys.extend(edits.iter().filter_map(KeyChange::topic_key));
+        }
+    }
+    Vec::from_iter(keys)
 }
 
 /// Reads what only one kind of step needs.
@@ -256,11 +264,7 @@ fn reaches_all_topics(change: &KeyChange) -> bool {
 }
 
 /// Reads the topics that the changes touch, with their reassignments and the brokers that run. `keys` limits their configs.
-pub(super) async fn partitions(
-    client: &Client,
-    changes: &[Change],
-    keys: Option<&'static [&'static str]>,
-) -> Result<State, Error> {
+pub(super) async fn partitions(client: &Client, changes: &[Change], keys: &[&str]) -> Result<State, Error> {
     let Touched { names, is_all } = touched(changes);
     let mut state = State::default();
     // Controllers do not describe topics.
@@ -270,7 +274,7 @@ pub(super) async fn partitions(
 
     let configs_of = async |names: Vec<&str>| {
         let targets: Vec<_> = names.into_iter().map(|name| ConfigTarget::Topic(name.to_owned())).collect();
-        kr_collect::configs(client, &targets, keys).await.0
+        kr_collect::configs(client, &targets, Some(keys)).await.0
     };
     let mut topics = Vec::new();
     let mut topic_configs = BTreeMap::new();

@@ -100,7 +100,7 @@ pub async fn count_awaited(client: &Client, change: &Change) -> Result<usize, Op
     if !may_wait {
         return Ok(0);
     }
-    let state = read::partitions(client, std::slice::from_ref(change), Some(&[MIN_ISR])).await?;
+    let state = read::partitions(client, std::slice::from_ref(change), &[MIN_ISR]).await?;
     Ok(awaited(change, &state.facts).len())
 }
 
