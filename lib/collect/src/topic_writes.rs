@@ -1,6 +1,7 @@
 //! Looks up the last writes of topics whose configs have recently changed. Failures only leave a topic out.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use jiff::Timestamp;
 use kr_client::Client;
@@ -11,6 +12,9 @@ use kr_wire::fetch::IsolationLevel;
 
 /// Maximum number of changes to examine, the newest first.
 const CHANGES_MAX: usize = 200;
+
+/// Time for which the end of a log must stand still as well.
+const STANDSTILL: Duration = Duration::from_secs(1);
 
 /// Results of the lookups by topic. A topic is left out if a partition has failed.
 type Lookups = BTreeMap<String, Vec<FoundOffset>>;
@@ -48,7 +52,27 @@ pub async fn writes_before_changes(client: &Client, suspects: &[ConfigChange]) -
             seen_ms: now_ms,
         })
     };
-    suspects.into_iter().filter_map(writes).collect()
+    without_flowing(client, suspects.into_iter().filter_map(writes).collect(), &ends).await
+}
+
+/// Removes the topics whose logs still grow. Their records have old timestamps, as those of a mirror that lags.
+async fn without_flowing(
+    client: &Client,
+    mut found: Vec<WritesBeforeChange>,
+    ends: &Lookups,
+) -> Vec<WritesBeforeChange> {
+    let stopped =
+        found.iter().filter(|writes| writes.have_stopped()).map(|writes| writes.change.topic.clone());
+    let stopped = BTreeSet::from_iter(stopped);
+    if stopped.is_empty() {
+        return found;
+    }
+
+    tokio::time::sleep(STANDSTILL).await;
+    let later =
+        look_up(client, stopped.iter().map(|name| (name.as_str(), OffsetSpec::Latest)).collect()).await;
+    found.retain(|writes| later.get(&writes.change.topic) == ends.get(&writes.change.topic));
+    found
 }
 
 /// Looks up a position in all partitions of each topic.

@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-/// Default limit for the size of a batch. Producers with default settings stay below it.
-const DEFAULT_BATCH_BYTES_MAX: i64 = 1_048_588;
+/// Size below which a limit rejects batches of producers with default settings.
+const PRODUCED_BATCH_BYTES_MAX: i64 = 1_000_000;
+/// Default of `message.timestamp.after.max.ms` since Kafka 4.0.
+const DEFAULT_AHEAD_MAX_MS: i64 = 3_600_000;
 
 /// Time in which a change reaches all brokers, including the difference between the clocks of producers and controllers.
 const PROPAGATION_MS: i64 = 10_000;
@@ -36,12 +38,13 @@ impl ConfigChange {
     /// Returns true if the new value can make brokers reject records. `min.insync.replicas` has its own cause.
     pub fn can_reject_writes(&self) -> bool {
         let Some(value) = &self.value else { return false };
+        let is_below = |limit: i64| value.parse().is_ok_and(|number: i64| number < limit);
         match self.key.as_str() {
-            "max.message.bytes" | "segment.bytes" => {
-                value.parse().is_ok_and(|bytes: i64| bytes < DEFAULT_BATCH_BYTES_MAX)
-            }
+            "max.message.bytes" | "segment.bytes" => is_below(PRODUCED_BATCH_BYTES_MAX),
             "cleanup.policy" => value.contains("compact"),
-            key => key.starts_with("message.timestamp.") && key.ends_with(".max.ms"),
+            "message.timestamp.after.max.ms" => is_below(DEFAULT_AHEAD_MAX_MS),
+            "message.timestamp.before.max.ms" | "message.timestamp.difference.max.ms" => is_below(i64::MAX),
+            _ => false,
         }
     }
 
@@ -111,7 +114,7 @@ impl WritesBeforeChange {
     pub const PERIOD_MS: i64 = 600_000;
 
     /// Returns true if steady writes ended with the change, for far longer than their usual pause.
-    pub(crate) fn have_stopped(&self) -> bool {
+    pub fn have_stopped(&self) -> bool {
         let span_ms = self.last_ms - self.first_ms;
         if self.records < STEADY.0 || span_ms < STEADY.1 {
             return false;
@@ -138,6 +141,9 @@ mod tests {
             ("cleanup.policy=compact,delete", true),
             ("cleanup.policy=delete", false),
             ("message.timestamp.before.max.ms=1000", true),
+            ("max.message.bytes=1000000", false),
+            ("message.timestamp.before.max.ms=9223372036854775807", false),
+            ("message.timestamp.after.max.ms=86400000", false),
             ("message.timestamp.type=CreateTime", false),
         ] {
             let mut changes = ConfigChanges::default();

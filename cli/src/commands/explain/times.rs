@@ -66,7 +66,10 @@ impl Times {
         };
 
         self.last_write_ms = Some(last_ms);
-        self.facts.push(("Last write", age_and_time(last_ms, now)));
+        // The causes give their ages for the time of the facts.
+        let seen = Timestamp::from_millisecond(facts.now_ms).ok();
+        let now = seen.filter(|seen| seen.as_millisecond() > last_ms).unwrap_or(now);
+        self.facts.push(("Last write", format!("{}, by the newest timestamp", age_and_time(last_ms, now))));
         let changes = facts.history.config_changes.of_topic(name);
         let mut unproven = Vec::from_iter(changes.filter(|change| change.precedes_silence(last_ms)));
         unproven.sort_by_key(|change| (!change.can_reject_writes(), change.at_ms));

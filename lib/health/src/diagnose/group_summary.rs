@@ -154,6 +154,13 @@ impl GroupEvidence {
         };
         let mut stalled: Vec<&TopicPartition> = self.read_partitions().filter(is_affected).collect();
         stalled.sort_by_cached_key(|partition| Reverse(seen.unread_age_ms(partition)));
+        if self.restarts_without_commit() {
+            // Between two restarts, nothing moves. The other partitions have had a commit since.
+            let longest_ms = stalled.first().and_then(|partition| seen.unread_age_ms(partition));
+            let is_recent =
+                |partition| seen.unread_age_ms(partition).is_some_and(|ms| Some(2 * ms) < longest_ms);
+            stalled.retain(|partition| !is_recent(partition));
+        }
         let oldest = Since::earliest(stalled.iter().filter_map(|partition| seen.unread_since(partition)));
 
         let mut evidence = distinct_evidence(ranked.iter().map(|(_, finding)| *finding));

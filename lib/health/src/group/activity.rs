@@ -84,6 +84,11 @@ impl Activity {
         self.last
     }
 
+    /// Returns the longest pause between commits that may recur.
+    pub(super) fn longest_pause_ms(&self) -> i64 {
+        self.pause.1
+    }
+
     /// Notes a commit that has advanced the group by a number of records.
     pub(super) fn note_commit(&mut self, at_ms: i64, records: i64) {
         if let Some(previous_ms) = self.last.commit_ms() {

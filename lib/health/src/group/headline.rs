@@ -220,6 +220,15 @@ mod tests {
     }
 
     #[test]
+    fn group_that_works_in_bursts_is_not_called_stuck_between_them() {
+        // It drains its backlog in three commits, and then sleeps for three minutes.
+        let committed = |second: i64| second / 200 * 200 - 20 + (second % 200).min(20);
+        let named = named_until(2_000, |_| true, committed);
+        let is_claim = |(second, line): &(i64, String)| *second > 400 && !line.contains("commits rarely");
+        assert_eq!(named.into_iter().find(is_claim), None);
+    }
+
+    #[test]
     fn quota_that_lets_a_group_fall_behind_is_named_before_half_of_its_limit() {
         let line = |now: i64, rate| {
             let mut group = Watched { has_timestamps: true, ..Watched::default() };

@@ -91,9 +91,26 @@ impl GroupPast {
         Some(restarts)
     }
 
+    /// Returns the partitions whose first two commits are equal. The first may repeat one that was not read.
+    fn partitions_that_begin_with_repeat(&self) -> BTreeSet<&TopicPartition> {
+        let mut first_two: BTreeMap<&TopicPartition, (Offset, Option<Offset>)> = BTreeMap::new();
+        for (_, change) in &self.changes {
+            if let GroupChange::Committed(partition, offset) = change {
+                let add = |(_, second): &mut (_, Option<Offset>)| _ = second.get_or_insert(*offset);
+                first_two.entry(partition).and_modify(add).or_insert((*offset, None));
+            }
+        }
+        first_two
+            .into_iter()
+            .filter(|(_, (first, second))| Some(*first) == *second)
+            .map(|(name, _)| name)
+            .collect()
+    }
+
     /// Returns the commits that changed the offset of each partition with their times, and the activity of the whole group.
     fn commits(&self) -> (BTreeMap<&TopicPartition, Vec<Commit>>, Activity) {
         let mut by_partition: BTreeMap<_, Vec<Commit>> = BTreeMap::new();
+        let begin_with_repeat = self.partitions_that_begin_with_repeat();
         let mut activity = Activity::default();
         activity.last.commit = (self.since_ms > 0).then_some(Since { at_ms: self.since_ms, is_exact: false });
         for (at_ms, change) in &self.changes {
@@ -101,12 +118,18 @@ impl GroupPast {
                 GroupChange::Committed(partition, offset) => {
                     let commits = by_partition.entry(partition).or_default();
                     let before = commits.last().map(|(_, before)| *before);
-                    if before != Some(*offset) {
-                        commits.push((*at_ms, *offset));
-                        activity.note_commit(
-                            *at_ms,
-                            before.map_or(0, |before| offset.0.saturating_sub(before.0).max(0)),
-                        );
+                    if before == Some(*offset) {
+                        continue;
+                    }
+
+                    commits.push((*at_ms, *offset));
+                    if before.is_none() && begin_with_repeat.contains(partition) {
+                        let since = Since { at_ms: *at_ms, is_exact: false };
+                        activity.last.commit =
+                            activity.last.commit.filter(|known| known.is_exact).or(Some(since));
+                    } else {
+                        let records = before.map_or(0, |before| offset.0.saturating_sub(before.0).max(0));
+                        activity.note_commit(*at_ms, records);
                     }
                 }
                 GroupChange::Members(ids) => activity.last.left_ms = ids.is_empty().then_some(*at_ms),
@@ -243,6 +266,7 @@ mod tests {
             ("+a,4,-a,4,4", "its last member left 10s ago"),
             ("a,,3,4,4", "it committed 5s ago, without members"),
             ("3,4,4,4", "its last commit was 10s ago"),
+            ("4,4,4", "it has not committed for at least 10s"),
         ] {
             let mut case = stopped(300_000);
             case.add_past(&past(steps));

@@ -123,7 +123,9 @@ pub(crate) fn missed_interval_ms<'a>(
         .filter(|times| times.unread.is_some_and(|unread| times.pace.is_overdue(unread.at_ms, seen.at_ms)));
     // A member that works through its partitions in turn has no fixed interval in each.
     let silence_ms = seen.times.activity.last().commit_ms().map(|at_ms| seen.at_ms - at_ms);
-    overdue.next()?.pace.interval_ms().filter(|interval_ms| silence_ms > Some(*interval_ms))
+    // One that works in bursts has paused for as long before.
+    let usual_ms = seen.times.activity.longest_pause_ms() * 3 / 2;
+    overdue.next()?.pace.interval_ms().filter(|interval_ms| silence_ms > Some(usual_ms.max(*interval_ms)))
 }
 
 /// Returns true if a partition stands still, and neither its log, a transaction nor the habit of the group explains it.

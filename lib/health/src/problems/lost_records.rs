@@ -27,8 +27,8 @@ pub(crate) const CHECK: Check = Check {
 
 fn title(name: &str, problem: &GroupProblem) -> String {
     match &problem.reason {
-        Some(doubt) => format!("{name} may have lost a record: {doubt}"),
-        None => format!("{name} has lost records: its offset is outside the log"),
+        Some(doubt) => format!("{name} may have lost records: {doubt}"),
+        None => format!("{name} has lost records: retention or a trim deleted them before it read them"),
     }
 }
 
@@ -94,7 +94,9 @@ pub(crate) fn find(case: &GroupEvidence) -> Option<GroupFinding> {
         "if this repeats, raise the retention or speed up the group; members continue at the position set by auto.offset.reset; to move only these offsets into the log, which skips {skipped}, stop them and run `kr group reset {}`",
         case.operand_with("--all-topics --to +0 --dry-run")
     );
-    problem(FindingId::OutOfRange, what, evidence, advice)
+    let doubt =
+        is_truncated.then(|| "its offset is beyond the end of the log, which was truncated".to_owned());
+    Some(problem(FindingId::OutOfRange, what, evidence, advice)?.because(doubt))
 }
 
 fn offsets_are(number: usize) -> String {
@@ -178,7 +180,7 @@ mod tests {
         facts.groups.push(case.summary().into());
         assert_eq!(
             crate::Verdict::new(&crate::diagnose(&facts), &[], crate::Checked::Cluster).line(),
-            "Not healthy: group g has lost records: its offset is outside the log; group g is late: it makes no progress"
+            "Not healthy: group g has lost records: retention or a trim deleted them before it read them; group g is late: it makes no progress"
         );
         assert_eq!(found(&case)[..2], ["!out-of-range", "!late"]);
     }

@@ -59,7 +59,7 @@ pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
             format!("the longest of {samples} requests from this machine took {}", show_duration(longest));
         cause.evidence.insert(0, measured);
         cause.next = vec![
-            "check its garbage collection, its disks and its network".to_owned(),
+            "check its garbage collection, its disks and its network, and whether it is slow from another machine too".to_owned(),
             format!(
                 "until it is repaired, stop it if `kr broker can-stop {id}` agrees: writes with acks=all wait for it even where it only follows"
             ),
