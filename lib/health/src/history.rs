@@ -250,6 +250,12 @@ impl History {
                 [.., ShuttingDown] | [.., ShuttingDown, Fenced] | [.., ShuttingDown, Fenced, Unfenced]
             )
     }
+
+    /// Returns true if a broker was fenced, and has been back for less time than it may take to catch up.
+    pub(crate) fn may_be_catching_up(&self, id: NodeId) -> bool {
+        self.events_of(id).last().is_some_and(|last| last.age < RESTART_TAKES)
+            && matches!(self.steps_of(id)[..], [.., BrokerStep::Fenced, BrokerStep::Unfenced])
+    }
 }
 
 #[cfg(test)]

@@ -106,8 +106,9 @@ fn find_or_add(causes: &mut Vec<Cause>, kind: CauseKind, create: impl FnOnce() -
 
 /// Returns the cause that explains the most lagging links, and removes those.
 fn take_lagging(facts: &Facts, links: &mut Links<'_>) -> Option<Cause> {
-    let Explained { mut cause, links: explained } =
-        throttle::find(facts, links).or_else(|| slow_replication::find(links))?;
+    let Explained { mut cause, links: explained } = throttle::find(facts, links)
+        .or_else(|| slow_replication::find_recovery(facts, links))
+        .or_else(|| slow_replication::find(links))?;
 
     let partitions: Vec<_> =
         explained.iter().filter_map(|link| links.lagging.remove(link)).flatten().collect();

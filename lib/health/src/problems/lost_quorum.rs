@@ -1,5 +1,7 @@
 //! The quorum has no leader, or its leader has no majority.
 
+use std::time::Duration;
+
 use kr_text::list::comma_separated;
 use kr_wire::ids::NodeId;
 
@@ -9,6 +11,10 @@ use crate::check_id::CheckId;
 use crate::facts::Facts;
 use crate::kind::CauseKind;
 use crate::nodes::{Process, VoterProbe};
+use crate::quorum::ReplicaProgress;
+
+/// Time without a fetch that no overloaded machine explains.
+const FAILED_AFTER: Duration = Duration::from_secs(10);
 
 pub(super) const PROBLEM: Problem = Problem::of_cluster(30, &[CheckId::LostQuorum]);
 
@@ -17,12 +23,26 @@ pub(crate) fn find(facts: &Facts) -> Option<Cause> {
         return Some(without_leader(facts).error());
     }
 
-    let margin = facts.margin().filter(|margin| margin.can_fail().is_none())?;
+    // Voters that only lag, as on a busy machine, still form a majority. A leader without one resigns within seconds.
+    let margin = facts.margin()?;
+    let failed = margin.lost.iter().filter(|id| has_failed(facts, **id)).count();
+    if margin.voters - failed >= margin.majority() {
+        return None;
+    }
+
     let cause = Cause::new(CauseKind::QuorumLost, "quorum", "no majority of controllers")
         .because([format!("voters {} do not follow the leader", comma_separated(&margin.lost))])
         .because(facts.nodes.voters.iter().map(VoterProbe::describe))
         .then("bring these voters back, then `kr wait --for quorum`");
     Some(cause.on(margin.lost).error())
+}
+
+/// Returns true if a voter does not answer this machine either, or has not fetched for a long time.
+fn has_failed(facts: &Facts, id: NodeId) -> bool {
+    let fetch_age = facts.quorum.as_ref().and_then(|quorum| {
+        ReplicaProgress::of(quorum, quorum.voters.iter().find(|voter| voter.id == id)?).fetch_age
+    });
+    silent_voters(facts).contains(&id) || fetch_age.is_none_or(|age| age >= FAILED_AFTER)
 }
 
 /// Returns the cause for a quorum without a known leader. Its advice depends on whether a majority of the voters runs.

@@ -39,11 +39,15 @@ pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
         let cause = &mut causes[index];
         cause.scope.checks.insert(CheckId::VoterBehind);
         if cause.kind != CauseKind::QuorumLost {
-            cause.evidence.push(format!(
-                "{} of {} voters are in sync: {}",
-                margin.current(),
-                margin.voters,
+            let effect = if margin.can_fail().is_some() {
                 margin.describe()
+            } else {
+                "commits wait for the others".to_owned()
+            };
+            cause.evidence.push(format!(
+                "{} of {} voters are in sync: {effect}",
+                margin.current(),
+                margin.voters
             ));
         }
         if cause.kind == CauseKind::ControllerDown && facts.history.is_restarting(id) {
@@ -54,7 +58,7 @@ pub(crate) fn add(facts: &Facts, causes: &mut Vec<Cause>) {
                 "the active controller has resigned, as in a restart, so this is an alarm only after {}",
                 show_duration(RESTART_TAKES)
             ));
-        } else if margin.can_fail() == Some(0) {
+        } else if matches!(margin.can_fail(), None | Some(0)) {
             cause.severity = Severity::Error;
         }
     }
@@ -136,6 +140,21 @@ mod tests {
         let mut causes = Vec::new();
         add(&facts, &mut causes);
         causes.last().unwrap().is_alarm()
+    }
+
+    #[test]
+    fn majority_is_lost_only_with_evidence_that_voters_have_failed() {
+        let is_claimed = |seconds, unreachable: &[i32]| {
+            let mut facts = healthy();
+            [2, 3].into_iter().for_each(|id| silence(&mut facts, id, seconds));
+            facts.unreachable.extend(unreachable.iter().map(|id| (NodeId(*id), "refused".to_owned())));
+
+            let causes = crate::diagnose(&facts);
+            assert!(causes[0].is_alarm());
+            format!("{causes:?}").contains("no majority")
+        };
+        assert!(!is_claimed(3, &[]) && !is_claimed(3, &[2]));
+        assert!(is_claimed(3, &[2, 3]) && is_claimed(10, &[]));
     }
 
     #[test]

@@ -55,6 +55,23 @@ impl Suspect {
     }
 }
 
+/// Returns one cause for all followers that have just returned. While they catch up, the pattern of the lagging links
+/// changes with each ISR that grows, and says nothing about a link or a disk.
+pub(crate) fn find_recovery(facts: &Facts, links: &Links<'_>) -> Option<Explained> {
+    let followers = links.lagging.keys().map(|link| link.follower);
+    let returned: BTreeSet<NodeId> = followers.filter(|id| facts.history.may_be_catching_up(*id)).collect();
+
+    let ids = comma_separated(&returned);
+    let (name, verb) = match returned.len() {
+        0 => return None,
+        1 => (format!("broker {ids}"), "is"),
+        _ => (format!("brokers {ids}"), "are"),
+    };
+    let cause =
+        Cause::new(CauseKind::SlowBroker, &name, format!("{name} {verb} catching up after an outage"));
+    Some(links.explain(cause.on(returned.iter().copied()), |link| returned.contains(&link.follower)))
+}
+
 /// Blames the broker that has trouble with the most others, or the link if it has trouble with only one.
 pub(crate) fn find(links: &Links<'_>) -> Option<Explained> {
     let brokers: BTreeSet<NodeId> =
@@ -142,6 +159,22 @@ mod tests {
             assert_eq!(titles(&lagging(links)), [title]);
         }
         assert!(diagnose(&lagging(&[(3, 2)]))[0].evidence.concat().contains("broker 3 may also"));
+    }
+
+    #[test]
+    fn broker_that_catches_up_keeps_one_title_until_it_takes_too_long() {
+        let history = steps_of_broker_3(&[Fenced, Unfenced]);
+        let titles_with = |history: &crate::History, links| {
+            titles(&Facts { history: Fact::complete(history.clone()), ..lagging(links) })
+        };
+        for links in [&[(3, 1), (3, 2)][..], &[(3, 2)], &[(3, 1)]] {
+            assert_eq!(titles_with(&history, links), ["broker 3 is catching up after an outage"]);
+        }
+        assert_eq!(titles_with(&history, &[(1, 2)]), ["broker 1 does not keep up with broker 2"]);
+
+        let mut old = history.clone();
+        old.broker_events.iter_mut().for_each(|event| event.age = crate::history::RESTART_TAKES);
+        assert_eq!(titles_with(&old, &[(3, 2)]), ["broker 3 does not keep up with broker 2"]);
     }
 
     #[test]
