@@ -29,7 +29,7 @@ use super::written_record;
 use crate::args::GlobalArgs;
 use crate::config::Config;
 use crate::context::Context;
-use crate::context::dev_clusters::remove_leftovers;
+use crate::context::dev_clusters;
 use crate::context::program::Program;
 use crate::context::review_dialog::{Preview, ReviewDialog};
 use crate::error::Exit;
@@ -94,11 +94,15 @@ impl kr_tui::app::command_runner::CommandRunner for CommandRunner {
         report: &dyn Fn(ScenarioProgress),
     ) -> Result<(), String> {
         let scenario = kr_lab::scenario(scenario);
-        let root = self.dev_cluster()?.root();
+        let mut context = self.context(Io::behind_screen());
+        let root = match &self.dev_cluster {
+            Some(cluster) => cluster.root().to_owned(),
+            None => dev_clusters::root(&context).map_err(|error| error.message)?,
+        };
         new_runtime()?.block_on(async {
             // The cluster of a killed process is still on the disk. It does not keep this one from starting.
-            let _ = remove_leftovers(&mut self.context(Io::behind_screen())).await;
-            kr_lab::play(&scenario, root, next_step, report).await.map_err(|error| error.to_string())
+            let _ = dev_clusters::remove_leftovers(&mut context).await;
+            kr_lab::play(&scenario, &root, next_step, report).await.map_err(|error| error.to_string())
         })
     }
 

@@ -92,7 +92,7 @@ pub use crate::spec::{
     profile_name,
 };
 pub use crate::state_file::{NodeState, State, StateError};
-pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView};
+pub use crate::status::{Action, ActiveFault, ClusterStatus, NodeReport, NodeView, TimeLeft};
 pub use crate::symlinks::Symlinks;
 pub use crate::temporary::{NAME_SUFFIX, temporary_name, up_temporary};
 pub use crate::traffic::TraceOptions;

@@ -230,6 +230,7 @@ mod tests {
         let status = NodeStatus {
             node_id: NodeId(id),
             roles: Roles::Combined,
+            deadlines: kr_node::Deadlines::default(),
             quorum,
             active_controller: id == 1,
             controller: (id == 1).then(|| ControllerStatus {

@@ -2,10 +2,12 @@
 //!
 //! The doc comments of the serialized types are published in `docs/schemas`.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::{Duration, Instant};
 
 use kr_node::NodeStatus;
+use kr_server::Clock;
 use kr_text::duration::show_duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -122,6 +124,18 @@ pub struct NodeView {
     /// Ids of the nodes that it cannot reach, because the links are cut.
     #[serde(default)]
     pub cut_off: Vec<i32>,
+    /// Its timers. They are known only in the process of the cluster.
+    #[serde(skip)]
+    pub time_left: TimeLeft,
+}
+
+/// Time until a node acts, unless it hears from others.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct TimeLeft {
+    /// The active controller resigns, or another voter starts an election.
+    pub quorum: Option<Duration>,
+    /// The active controller fences the brokers with these ids.
+    pub sessions: BTreeMap<i32, Duration>,
 }
 
 impl NodeView {
@@ -145,6 +159,7 @@ impl NodeView {
             leading: None,
             under_replicated: None,
             cut_off: Vec::new(),
+            time_left: TimeLeft::default(),
         }
     }
 
@@ -156,6 +171,11 @@ impl NodeView {
     /// Adds the status that the node reports.
     #[must_use]
     pub fn with(mut self, status: &NodeStatus) -> Self {
+        let now = Clock::now().mono;
+        let sessions = status.deadlines.sessions.iter().map(|(id, end)| (id.0, *end - now));
+        self.time_left =
+            TimeLeft { quorum: status.deadlines.quorum.map(|end| end - now), sessions: sessions.collect() };
+
         self.quorum = Some(status.quorum.state.to_owned());
         self.epoch = Some(status.quorum.epoch.0);
         self.high_watermark = status.quorum.high_watermark.map(|offset| offset.0);

@@ -17,11 +17,11 @@ pub(crate) const THROTTLE: &str = "follower.replication.throttled.rate";
 /// Change that a step makes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepAction {
-    /// Creates a topic with one partition on all brokers.
+    /// Creates a topic with replicas on all brokers.
     CreateTopic(&'static str, Configs),
     /// Tries that, and expects a timeout.
     TryTopic(&'static str),
-    /// Sends that request straight to the first active controller, and does not wait for the answer.
+    /// Sends that request straight to the first active controller, and waits only until that has appended it.
     SubmitTopic(&'static str),
     /// Sets a config of the scenario's topic.
     SetConfig(&'static str, &'static str),
@@ -47,6 +47,8 @@ pub enum StepAction {
     StopRiskyProducer,
     /// Writes a large record for each letter, which is its key.
     WriteKeys(&'static str),
+    /// Finds this offset in the files of the leader, as a fetch does.
+    LookUp(i64),
     /// Starts the consumer with this index.
     StartConsumer(usize),
     /// Ends the first consumer between two commits, without a word to its coordinator.

@@ -2,7 +2,7 @@
 
 use kr_wire::ids::NodeId;
 
-/// Topic of a scenario. It has one partition.
+/// Topic of a scenario.
 pub const TOPIC: &str = "kr-lab";
 /// Group of the consumers.
 pub(crate) const GROUP: &str = "readers";

@@ -20,10 +20,8 @@ pub(crate) fn command_line(stage: &Stage, actions: &[StepAction], cast: Cast, co
                 let configs = String::from_iter(
                     configs.iter().map(|(key, value)| option(" -C", &format!("{key}={value}"))),
                 );
-                client(&format!(
-                    "topic create {name} --assign {}{configs}",
-                    comma_separated(BROKERS).replace(',', ":")
-                ))
+                let replicas = vec![comma_separated(BROKERS).replace(',', ":"); stage.partitions as usize];
+                client(&format!("topic create {name} --assign {}{configs}", replicas.join(",")))
             }
             StepAction::TryTopic(name) => {
                 client(&format!("topic create {name} --timeout {}s", TRY_TIMEOUT.as_secs()))
@@ -44,6 +42,7 @@ pub(crate) fn command_line(stage: &Stage, actions: &[StepAction], cast: Cast, co
             StepAction::Heal => dev("heal"),
             StepAction::ReplaceDisk(role) => dev(&format!("node replace-disk {}", cast.node(role))),
             StepAction::AllowCopy => client(&format!("broker config set --default {THROTTLE}={copy_rate}")),
+            StepAction::LookUp(offset) => client(&format!("consume {TOPIC} --offset {offset} --limit 1")),
             StepAction::StartConsumer(_) => client(&format!("consume {TOPIC} --group {GROUP} --commit")),
             StepAction::KillConsumer => client(&format!("group describe {GROUP}")),
             StepAction::HoldCopy

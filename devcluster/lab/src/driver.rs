@@ -69,7 +69,7 @@ async fn play_on(
 ) -> Result<(), LabError> {
     let (sender, mut observations) = mpsc::unbounded_channel();
     let stage = tokio::select! {
-        stage = Stage::open(cluster.clone(), scenario.probes, Observer(sender)) => stage,
+        stage = Stage::open(cluster.clone(), scenario, Observer(sender)) => stage,
         () = async { while next_step.recv().await.is_some() {} } => return Ok(()),
     };
     let stage = stage.map_err(|error| LabError::Preparation(with_causes(&*error)))?;
@@ -145,7 +145,9 @@ impl<'a> Run<'a> {
 
         let command = command_line(&self.stage, step.actions, self.observed.cast, self.copy_rate());
         self.begun.push(Begun { command, caption: None, picture: Picture::default() });
-        (self.began, self.observed.step_began) = (Instant::now(), system_time());
+        self.began = Instant::now();
+        self.observed.step_began = system_time();
+        self.observed.step_began_at = self.observed.history.end;
         self.pending = step.actions;
         self.begin_action();
     }

@@ -23,8 +23,8 @@ const LOOK_PAUSE: Duration = Duration::from_millis(100);
 pub(crate) const SESSION_TIMEOUT: Duration = Duration::from_secs(6);
 /// `auto.commit.interval.ms`, as in Kafka.
 pub(crate) const COMMIT_INTERVAL: Duration = Duration::from_secs(5);
-/// Number of uncommitted records with which a consumer dies.
-const UNCOMMITTED_AT_DEATH: i64 = 150;
+/// Number of uncommitted records in the first partition with which a consumer dies.
+const UNCOMMITTED_AT_DEATH: i64 = 40;
 
 /// Receiver of observations. Its queue is emptied by the thread that fills it.
 #[derive(Clone)]
@@ -72,6 +72,7 @@ pub(crate) enum Sending {
 /// Runs a probe. Its consumer continues after its producer has stopped.
 pub(crate) async fn run_probe(
     options: Options,
+    partitions: i32,
     acks: Acks,
     switch: watch::Sender<Sending>,
     observer: Observer,
@@ -86,7 +87,7 @@ pub(crate) async fn run_probe(
         }
     };
     // A replica copies whole batches, so a large one would fill its bar in one jump.
-    let load = Load { topic: TOPIC, partitions: 1, acks, is_unbatched: true };
+    let load = Load { topic: TOPIC, partitions, acks, is_unbatched: true };
     probe::run(&options, load, &is_sending, &report).await;
 }
 
@@ -104,31 +105,46 @@ pub(crate) async fn consume(
     let mut member = GroupConsumer::new(&client, options);
 
     let mut state = ConsumerState::default();
+    let first = topic_partition(Log::Partition);
+    let mut positions = BTreeMap::new();
     let mut committed = Offset::ZERO;
     let mut committed_at = Instant::now();
-    while !state.is_dead {
+    while state.died.is_none() {
         observer.tell(Observation::Consumer(index, state.clone()));
         match member.next().await? {
             Some(GroupEvent::Assigned(partitions)) => {
-                (state.has_partition, committed_at) = (Some(!partitions.is_empty()), Instant::now());
+                positions.retain(|name, _| partitions.contains(name));
+                state.partitions = Some(partitions.iter().map(|name| name.partition).collect());
+                committed_at = Instant::now();
             }
-            Some(GroupEvent::Revoking) => state.has_partition = None,
+            Some(GroupEvent::Revoking) => {
+                state.former_partitions = state.partitions.take().unwrap_or_default()
+            }
             Some(GroupEvent::Read(ReadEvent::Records(chunk))) => {
-                state.read = Some(state.read.map_or(chunk.from, |read| read.start)..chunk.next);
+                if chunk.topic_partition == first {
+                    state.read = Some(state.read.map_or(chunk.from, |read| read.start)..chunk.next);
+                }
+                positions.insert(chunk.topic_partition, chunk.next);
             }
             _ => continue,
         }
 
-        let Some(position) = state.read.as_ref().map(|read| read.end) else { continue };
-        state.is_dead = is_doomed.get() && position - committed >= UNCOMMITTED_AT_DEATH;
-        let is_due = committed_at.elapsed() >= COMMIT_INTERVAL || state.has_partition.is_none();
+        let position = positions.get(&first).copied();
+        if is_doomed.get() {
+            let has_uncommitted =
+                position.is_some_and(|position| position - committed >= UNCOMMITTED_AT_DEATH);
+            state.died = has_uncommitted.then(Instant::now);
+            continue;
+        }
+
+        let is_due = committed_at.elapsed() >= COMMIT_INTERVAL || state.partitions.is_none();
         // After a failed commit, the next record is the occasion for another one.
-        if is_due
-            && !is_doomed.get()
-            && member.commit(&BTreeMap::from([(topic_partition(Log::Partition), position)])).await.is_ok()
-        {
-            (committed, committed_at) = (position, Instant::now());
-            observer.tell(Observation::Committed(position));
+        if is_due && !positions.is_empty() && member.commit(&positions).await.is_ok() {
+            committed_at = Instant::now();
+            if let Some(position) = position {
+                committed = position;
+                observer.tell(Observation::Committed(position));
+            }
         }
     }
     observer.tell(Observation::Consumer(index, state));

@@ -13,8 +13,8 @@ use crate::log_files::{Content, Record};
 pub(crate) struct Term {
     pub(crate) node: NodeId,
     pub(crate) epoch: LeaderEpoch,
-    /// In-sync replicas; empty for a controller.
-    pub(crate) isr: Vec<NodeId>,
+    /// In-sync replicas of a partition, or the voters that have elected a controller.
+    pub(crate) supporters: Vec<NodeId>,
     pub(crate) offset: Offset,
     pub(crate) time: Time,
 }
@@ -36,11 +36,11 @@ impl History {
     pub(crate) fn add(&mut self, record: &Record) -> Result<(), String> {
         let Record { offset, time, .. } = *record;
         match &record.content {
-            Content::Election(node) => {
+            Content::Election(node, voters) => {
                 self.controllers.push(Term {
                     node: *node,
                     epoch: record.epoch,
-                    isr: Vec::new(),
+                    supporters: voters.clone(),
                     offset,
                     time,
                 });
@@ -57,8 +57,8 @@ impl History {
                 if let Some(partition) = self.partition().filter(|now| Some(*now) != before.as_ref())
                     && let Some(node) = partition.leader
                 {
-                    let (epoch, isr) = (partition.leader_epoch, partition.isr.to_vec());
-                    self.leaders.push(Term { node, epoch, isr, offset, time });
+                    let supporters = partition.isr.to_vec();
+                    self.leaders.push(Term { node, epoch: partition.leader_epoch, supporters, offset, time });
                 }
             }
             Content::Key(_) | Content::Other => {}

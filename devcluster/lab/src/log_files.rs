@@ -31,8 +31,8 @@ pub(crate) enum Content {
     /// Key of a record in a partition.
     Key(CompactString),
     Metadata(Box<MetadataRecord>),
-    /// Start of the epoch of this controller.
-    Election(NodeId),
+    /// Start of the epoch of this controller, with the voters that have elected it.
+    Election(NodeId, Vec<NodeId>),
     /// Another control record.
     Other,
 }
@@ -41,6 +41,12 @@ impl Record {
     /// Returns the key of a record in a partition.
     pub(crate) fn key(&self) -> Option<&str> {
         if let Content::Key(key) = &self.content { Some(key) } else { None }
+    }
+
+    /// Returns the name of the topic that a record of the metadata log creates.
+    pub(crate) fn created_topic(&self) -> Option<&str> {
+        let Content::Metadata(change) = &self.content else { return None };
+        if let MetadataRecord::Topic(topic) = &**change { Some(topic.name.as_str()) } else { None }
     }
 }
 
@@ -204,7 +210,10 @@ fn records_of(batch: &Batch<'_>, is_metadata: bool) -> Result<Vec<Record>, Batch
         let record = record?;
         let content = if batch.header.attributes.is_control() {
             match ControlRecord::decode(record.key, record.value) {
-                Ok(ControlRecord::LeaderChange(change)) => Content::Election(change.leader_id),
+                Ok(ControlRecord::LeaderChange(change)) => Content::Election(
+                    change.leader_id,
+                    change.granting_voters.iter().map(|voter| voter.voter_id).collect(),
+                ),
                 _ => Content::Other,
             }
         } else if is_metadata {

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use kr_client::ErrorCode;
 use kr_client::cluster_view::Broker;
@@ -22,6 +22,7 @@ use kr_wire::ids::{LeaderEpoch, NodeId, Offset, PartitionId};
 use crate::cast::{CONSUMERS, Cast, GROUP, OFFSETS_PARTITIONS, TOPIC, VOTERS, node_name};
 use crate::history::{History, Term};
 use crate::log_files::{LogFiles, METADATA_LOG, Record};
+use crate::lookup::Lookup;
 
 /// Log that a scenario can show.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,6 +69,8 @@ pub(crate) enum Observation {
     TwinRefused(ErrorCode),
     /// The creation of a topic has had no answer for this time.
     TimedOut(Duration),
+    /// An offset was looked up in the files of the leader.
+    LookedUp(Lookup),
     /// A client in the background has ended with this error.
     Failed(String),
 }
@@ -75,10 +78,19 @@ pub(crate) enum Observation {
 /// Consumer by its own account.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ConsumerState {
-    /// True if it has the partition; `None` before its first assignment and during a rebalance.
-    pub(crate) has_partition: Option<bool>,
+    /// Its partitions; `None` before its first assignment and during a rebalance.
+    pub(crate) partitions: Option<Vec<PartitionId>>,
+    /// Partitions that it had before the last rebalance.
+    pub(crate) former_partitions: Vec<PartitionId>,
+    /// Offsets that it has read in the first partition.
     pub(crate) read: Option<Range<Offset>>,
-    pub(crate) is_dead: bool,
+    pub(crate) died: Option<Instant>,
+}
+
+impl ConsumerState {
+    pub(crate) fn reads_first_partition(&self) -> bool {
+        self.partitions.as_ref().is_some_and(|partitions| partitions.contains(&PartitionId(0)))
+    }
 }
 
 /// Everything that was observed.
@@ -89,6 +101,10 @@ pub(crate) struct Observed {
     cast_at: Offset,
     /// Start of the current step.
     pub(crate) step_began: Time,
+    /// End of the committed metadata at that time.
+    pub(crate) step_began_at: Offset,
+    /// Time of the last look at the nodes.
+    pub(crate) looked: Instant,
     pub(crate) history: History,
     files: BTreeMap<(Log, NodeId), LogFiles>,
     nodes: Vec<NodeView>,
@@ -101,6 +117,7 @@ pub(crate) struct Observed {
     pub(crate) brokers: Vec<Broker>,
     pub(crate) twin_refusal: Option<ErrorCode>,
     pub(crate) timed_out: Option<Duration>,
+    pub(crate) lookup: Option<Lookup>,
     /// Error that keeps the cluster from being observed.
     pub(crate) hindrance: Option<String>,
     /// Error that ends the current step.
@@ -130,6 +147,8 @@ impl Observed {
             cast: Cast::FIRST,
             cast_at: Offset::ZERO,
             step_began: Time::default(),
+            step_began_at: Offset::ZERO,
+            looked: Instant::now(),
             history: History::default(),
             files,
             nodes: Vec::new(),
@@ -141,6 +160,7 @@ impl Observed {
             brokers: Vec::new(),
             twin_refusal: None,
             timed_out: None,
+            lookup: None,
             hindrance: None,
             failure: None,
         }
@@ -152,6 +172,7 @@ impl Observed {
         self.cast.leader =
             self.partition(Log::Partition).and_then(|now| now.leader).unwrap_or(self.cast.leader);
         self.cast_at = self.history.end;
+        self.step_began_at = self.history.end;
     }
 
     /// Adds an observation.
@@ -161,7 +182,8 @@ impl Observed {
                 let committed =
                     nodes.iter().filter_map(|node| Some((Log::Metadata, Offset(node.high_watermark?))));
                 committed.chain(marks).for_each(|(log, mark)| self.raise_high_watermark(log, mark));
-                self.nodes = nodes;
+                self.nodes = nodes.into_iter().map(|node| self.with_last_account(node)).collect();
+                self.looked = Instant::now();
                 self.read_files();
             }
             Observation::Probe(acks, report) => {
@@ -185,7 +207,21 @@ impl Observed {
             Observation::Brokers(brokers) => self.brokers = brokers,
             Observation::TwinRefused(code) => self.twin_refusal = Some(code),
             Observation::TimedOut(waited) => self.timed_out = Some(waited),
+            Observation::LookedUp(lookup) => self.lookup = Some(lookup),
             Observation::Failed(error) => self.failure = Some(error),
+        }
+    }
+
+    /// Gives a frozen node the role that it last reported. It still believes that.
+    fn with_last_account(&self, node: NodeView) -> NodeView {
+        match self.node(NodeId(node.id)) {
+            Some(last) if node.state == "paused" => NodeView {
+                quorum: last.quorum.clone(),
+                epoch: last.epoch,
+                time_left: last.time_left.clone(),
+                ..node
+            },
+            _ => node,
         }
     }
 
@@ -313,7 +349,8 @@ impl Observed {
         }
     }
 
-    fn fault_of(&self, id: NodeId) -> Option<&'static str> {
+    /// Returns the word for the fault of a node, if it has one.
+    pub(crate) fn fault_of(&self, id: NodeId) -> Option<&'static str> {
         let node = self.node(id)?;
         match node.state.as_str() {
             "running" => (node.cut_off.len() + 1 == self.nodes.len()).then_some(CUT_OFF),
@@ -322,7 +359,8 @@ impl Observed {
         }
     }
 
-    fn node(&self, id: NodeId) -> Option<&NodeView> {
+    /// Returns a node by its own account.
+    pub(crate) fn node(&self, id: NodeId) -> Option<&NodeView> {
         self.nodes.iter().find(|node| node.id == id.0)
     }
 
@@ -406,7 +444,7 @@ impl Observed {
         self.history
             .leaders
             .iter()
-            .find(|term| term.offset > replaced && term.isr.contains(&self.cast.leader))
+            .find(|term| term.offset > replaced && term.supporters.contains(&self.cast.leader))
     }
 
     /// Returns the records that a node has appended to its metadata log since the roles were given.
@@ -419,12 +457,12 @@ impl Observed {
 const CUT_OFF: &str = "cut off";
 
 fn reader(index: usize, state: &ConsumerState) -> LogReader {
-    let role = match state.has_partition {
-        _ if state.is_dead => "",
+    let role = match state.partitions {
+        _ if state.died.is_some() => "",
         None => "joins",
-        Some(true) => "reads",
-        Some(false) => "idle",
+        Some(_) if state.reads_first_partition() => "reads",
+        Some(_) => "reads others",
     };
     let name = format!("consumer {}", CONSUMERS[index]);
-    LogReader { name, role, fault: state.is_dead.then_some("dead"), read: state.read.clone() }
+    LogReader { name, role, fault: state.died.map(|_| "dead"), read: state.read.clone() }
 }

@@ -9,12 +9,15 @@ use kr_monitor::format::{count, counted};
 use kr_monitor::lab::scenario::Emphasis::{self, Bad, Faded, Good, Pending, Plain};
 use kr_monitor::lab::scenario::{FactTable, Picture, PicturePane};
 use kr_monitor::probe::acks_setting;
-use kr_wire::ids::{NodeId, Offset, TopicId};
+use kr_text::list::comma_separated;
+use kr_wire::ids::{NodeId, Offset, PartitionId, TopicId};
 use kr_wire::metadata_records::{FencedChange, LeaderChange, MetadataRecord};
 
-use crate::cast::{BROKERS, VOTERS, node_name};
+use crate::cast::{BROKERS, CONSUMERS, TOPIC, VOTERS, node_name};
+use crate::cues::cues;
 use crate::log_files::{Content, Record};
-use crate::observed::{Log, Observed};
+use crate::lookup::{LookedUpBatch, Lookup};
+use crate::observed::{ConsumerState, Log, Observed};
 
 /// Number of metadata records in their table.
 const NEWEST_RECORDS: usize = 12;
@@ -36,6 +39,10 @@ pub(crate) enum Subject {
     Tail,
     /// The segments of the partition's leader.
     Segments,
+    /// The batches of one segment, with the steps of a fetch.
+    Index,
+    /// The partitions of each consumer.
+    Assignment,
     /// The brokers that a client has found.
     Addresses,
     /// The processes that have registered with the id of the first leader.
@@ -60,11 +67,22 @@ pub(crate) fn picture(seen: &Observed, subjects: &[Subject]) -> Picture {
         Subject::Offsets => replicas(Log::Offsets),
         Subject::Tail => table(tail(seen)),
         Subject::Segments => table(segments(seen)),
+        Subject::Index => seen.lookup.as_ref().map(index).and_then(table),
+        Subject::Assignment => table(assignment(seen)),
         Subject::Addresses => table(addresses(seen)),
         Subject::Registrations => table(registrations(seen)),
         Subject::Majorities => table(majorities()),
     };
-    Picture { panes: subjects.iter().filter_map(pane).collect(), probes: seen.probes.clone() }
+
+    let mut probes = seen.probes.clone();
+    if subjects.contains(&Subject::Tail) {
+        // The probe notices a loss only when its consumer has passed it. The files show it at once, as does the table.
+        let (_, records) = tail_records(seen);
+        for probe in probes.iter_mut().filter(|probe| probe.acks != Acks::All) {
+            probe.report.counts.lost = written_with(probe.acks, &records) as u64;
+        }
+    }
+    Picture { cues: cues(seen), panes: subjects.iter().filter_map(pane).collect(), probes }
 }
 
 fn row<const N: usize>(cells: [String; N], emphasis: Emphasis) -> Row {
@@ -134,7 +152,7 @@ fn state_of(seen: &Observed, record: &Record, names_brokers: bool) -> (String, E
 fn describe(record: &Record, topics: &BTreeMap<TopicId, &str>) -> String {
     let change = match &record.content {
         Content::Metadata(change) => &**change,
-        Content::Election(node) => return format!("{} is elected", node_name(*node)),
+        Content::Election(node, _) => return format!("{} is elected", node_name(*node)),
         Content::Key(_) | Content::Other => return "control record".to_owned(),
     };
     let name = |topic: TopicId| topics.get(&topic).copied().unwrap_or("?");
@@ -172,17 +190,26 @@ fn describe(record: &Record, topics: &BTreeMap<TopicId, &str>) -> String {
     }
 }
 
+/// Returns the records that the first leader has truncated, or else those that have diverged, with the verb for them.
+fn tail_records(seen: &Observed) -> (&'static str, Vec<&Record>) {
+    let truncated = seen.truncated(Log::Partition, seen.cast.leader);
+    match truncated.is_empty() {
+        true => ("alone has", seen.diverged(Log::Partition, seen.cast.leader)),
+        false => ("has truncated", truncated),
+    }
+}
+
+fn written_with(acks: Acks, records: &[&Record]) -> usize {
+    records.iter().filter(|record| record.key() == Some(acks_setting(acks))).count()
+}
+
 /// Returns the diverged or truncated records of the first leader, by their producer.
 fn tail(seen: &Observed) -> FactTable {
     let broker = seen.cast.leader;
-    let truncated = seen.truncated(Log::Partition, broker);
-    let (verb, records) = match truncated.is_empty() {
-        true => ("alone has", seen.diverged(Log::Partition, broker)),
-        false => ("has truncated", truncated),
-    };
+    let (verb, records) = tail_records(seen);
 
     let cells = |acks: Acks| {
-        let own = records.iter().filter(|record| record.key() == Some(acks_setting(acks))).count();
+        let own = written_with(acks, &records);
         let (answer, outcome, emphasis) = match acks {
             Acks::All => ("no: it waited for copies", "sent again to the new leader", Good),
             _ => ("yes, without a copy", "lost: never sent again", Bad),
@@ -229,6 +256,52 @@ fn segments(seen: &Observed) -> FactTable {
         title: format!("Segments on broker {}, with offset and key of each record", seen.cast.leader),
         headings: vec!["file", "state"],
         rows: records.into_iter().map(cells).collect(),
+    }
+}
+
+fn index(lookup: &Lookup) -> FactTable {
+    let start = lookup.start().map(|batch| batch.offset);
+    let cells = |batch: &LookedUpBatch| {
+        let (step, emphasis) = match batch.offset {
+            offset if offset == lookup.wanted => ("finds it, and sends from here on", Good),
+            offset if Some(offset) == start => ("jumps here, and skips this batch", Pending),
+            offset if Some(offset) > start && offset < lookup.wanted => ("skips this batch", Pending),
+            _ => ("", Faded),
+        };
+        let entry = if batch.is_indexed {
+            format!("{} -> {}", batch.offset, count(batch.position as i64))
+        } else {
+            "-".to_owned()
+        };
+        row([batch.offset.to_string(), count(batch.position as i64), entry, step.to_owned()], emphasis)
+    };
+    FactTable {
+        title: format!("{} and its .index", offset_file(lookup.segment, FileKind::Log)),
+        headings: vec!["offset", "at byte", "index entry", "the fetch"],
+        rows: lookup.batches.iter().map(cells).collect(),
+    }
+}
+
+fn assignment(seen: &Observed) -> FactTable {
+    let listed = |partitions: &[PartitionId]| match partitions {
+        [] => "-".to_owned(),
+        _ => comma_separated(partitions),
+    };
+    let cells = |(index, consumer): (&usize, &ConsumerState)| {
+        let (now, emphasis) = match &consumer.partitions {
+            Some(own) if consumer.died.is_some() => (format!("dead; had {}", listed(own)), Bad),
+            Some(own) => (listed(own), Good),
+            None => ("none: it joins the group".to_owned(), Pending),
+        };
+        let mut cells =
+            row([format!("consumer {}", CONSUMERS[*index]), listed(&consumer.former_partitions)], Plain);
+        cells.push((now, emphasis));
+        cells
+    };
+    FactTable {
+        title: format!("Partitions of {TOPIC} in the group"),
+        headings: vec!["member", "before its last rebalance", "now"],
+        rows: seen.consumers.iter().map(cells).collect(),
     }
 }
 

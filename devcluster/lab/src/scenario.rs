@@ -11,6 +11,8 @@ use crate::pictures::Subject;
 pub struct Scenario {
     /// Properties of the nodes that differ from Kafka's defaults.
     pub properties: Configs,
+    /// Number of partitions of its topic. Pictures have the log of the first.
+    pub partitions: i32,
     /// `acks` of each probe that writes to its partition.
     pub probes: &'static [Acks],
     /// Steps. The first begins at once, and each other one when the user asks for it.

@@ -6,7 +6,7 @@ use kr_monitor::lab::scenario::ScenarioId;
 
 use crate::action::Configs;
 use crate::action::StepAction::{
-    AllowCopy, Bootstrap, CreateTopic, CutOff, Heal, HoldCopy, KillConsumer, Process, RegisterTwin,
+    AllowCopy, Bootstrap, CreateTopic, CutOff, Heal, HoldCopy, KillConsumer, LookUp, Process, RegisterTwin,
     ReplaceDisk, SetConfig, StartConsumer, StartProbes, StopRiskyProducer, SubmitTopic, TryTopic, WriteKeys,
 };
 use crate::captions::quorum::{KEPT_TOPIC, LOST_TOPIC, SECOND_TOPIC};
@@ -14,8 +14,8 @@ use crate::captions::{cleaning, group, partition, quorum, topic};
 use crate::cast::Role::{Controller, Follower, Leader, OtherStandby, Standby};
 use crate::cast::TOPIC;
 use crate::pictures::Subject::{
-    Addresses, AllNodes, Controllers, Majorities, MetadataRecords, Offsets, Partition, Registrations,
-    Segments, Tail,
+    Addresses, AllNodes, Assignment, Controllers, Index, Majorities, MetadataRecords, Offsets, Partition,
+    Registrations, Segments, Tail,
 };
 use crate::scenario::{Scenario, Step};
 
@@ -32,8 +32,12 @@ pub fn scenario(id: ScenarioId) -> Scenario {
         ScenarioId::ConsumerDies => (CONSUMER_DIES, &[], &[Acks::All]),
         ScenarioId::LogCleaned => (LOG_CLEANED, QUICK_CLEANING, &[]),
     };
-    Scenario { properties, probes, steps: steps.to_vec() }
+    let partitions = if id == ScenarioId::ConsumerDies { SHARED_PARTITIONS } else { 1 };
+    Scenario { properties, partitions, probes, steps: steps.to_vec() }
 }
+
+/// Number of partitions that two consumers share.
+const SHARED_PARTITIONS: i32 = 4;
 
 /// Timeouts that outlast the scenario, so that frozen nodes only hold the cluster up.
 const NO_TIMEOUTS: Configs =
@@ -154,11 +158,13 @@ const CONTROLLER_DIES: &[Step] = &[
 const ZOMBIE_CONTROLLER: &[Step] = &[
     PREPARE_QUORUM,
     Step {
-        instruction: "Cut controller {controller} off, and ask it to create the topic \"lost\".",
-        actions: &[CutOff(Controller), SubmitTopic(LOST_TOPIC)],
+        instruction: "Cut controller {controller} off, ask it for the topic \"lost\", and freeze it.",
+        actions: &[CutOff(Controller), SubmitTopic(LOST_TOPIC), Process(Pause, &[Controller])],
         awaited: "the standbys to miss it, which takes about 2s, and to elect another",
-        caption: quorum::zombie_appends,
-        remark: Some("An active controller resigns when no majority has fetched from it for 3s."),
+        caption: quorum::two_are_active,
+        remark: Some(
+            "Freezing holds this moment, as a long garbage collection would. Otherwise it lasts about 1s.",
+        ),
         ..PREPARE_QUORUM
     },
     Step {
@@ -166,6 +172,13 @@ const ZOMBIE_CONTROLLER: &[Step] = &[
         actions: &[CreateTopic(KEPT_TOPIC, &[])],
         awaited: "the topic to be committed",
         caption: quorum::change_committed,
+        ..PREPARE_QUORUM
+    },
+    Step {
+        instruction: "Wake controller {controller}, which is still cut off.",
+        actions: &[Process(Resume, &[Controller])],
+        awaited: "controller {controller} to resign",
+        caption: quorum::zombie_resigns,
         ..PREPARE_QUORUM
     },
     Step {
@@ -283,9 +296,9 @@ const EMPTY_DISK: &[Step] = &[
 ];
 
 const START_CONSUMER: Step = Step {
-    instruction: "Write to the topic kr-lab, and read it with consumer A of a group.",
+    instruction: "Write to 4 partitions, and read them with consumer A of a group.",
     actions: &[CreateTopic(TOPIC, &[MIN_ISR]), StartProbes, StartConsumer(0)],
-    subjects: &[Partition, Offsets],
+    subjects: &[Partition, Assignment, Offsets],
     awaited: "consumer A to join the group, and to commit an offset",
     caption: group::consumer_commits,
     remark: None,
@@ -297,7 +310,8 @@ const CONSUMER_DIES: &[Step] = &[
         instruction: "Start consumer B in the same group.",
         actions: &[StartConsumer(1)],
         awaited: "the group to rebalance",
-        caption: group::second_consumer_idles,
+        subjects: &[Assignment, Partition, Offsets],
+        caption: group::consumers_share,
         ..START_CONSUMER
     },
     Step {
@@ -316,13 +330,21 @@ const LOG_CLEANED: &[Step] = &[
     Step {
         instruction: "Create a topic with segments of 1 MiB, and write records of 200 kB.",
         actions: &[
-            CreateTopic(TOPIC, &[("segment.bytes", "1048576")]),
+            CreateTopic(TOPIC, &[("segment.bytes", "1048576"), ("index.interval.bytes", "300000")]),
             WriteKeys("abcab cafda beacb abdab ca"),
         ],
         subjects: &[Segments, Partition],
         awaited: "the last record",
         caption: cleaning::segments_roll,
         remark: Some("Kafka's default is a segment of 1 GiB, or of 7 days."),
+    },
+    Step {
+        instruction: "Find offset 8, as a fetch does.",
+        actions: &[LookUp(8)],
+        subjects: &[Index, Segments, Partition],
+        awaited: "the files",
+        caption: cleaning::fetch_uses_index,
+        remark: Some("The index has an entry for about every 300 kB here; Kafka's default is 4 KiB."),
     },
     Step {
         instruction: "Limit the log to 3 MB.",

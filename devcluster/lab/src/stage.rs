@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::error::Error;
 use std::future::Future;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
@@ -18,7 +18,7 @@ use kr_client::produce::Acks;
 use kr_client::{Address, Client, ErrorClass, ErrorCode, NewRecord, Options, Producer, ProducerOptions};
 use kr_devcluster::{Cluster, Fault, NodeChange, NodeReport, Profile, Spec, Target, up_temporary};
 use kr_text::causes::with_causes;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, Offset};
 use kr_wire::message::StrBytes;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -26,7 +26,9 @@ use tokio::task::JoinSet;
 use crate::action::{Configs, StepAction, THROTTLE, TRY_TIMEOUT};
 use crate::cast::{BROKERS, Cast, OFFSETS_PARTITIONS, TOPIC, VOTERS};
 use crate::feeds::{self, Observer, Sending};
-use crate::observed::Observation;
+use crate::log_files::{LogFiles, METADATA_LOG};
+use crate::lookup::Lookup;
+use crate::observed::{Log, Observation};
 use crate::scenario::Scenario;
 
 /// Maximum time for the cluster to get ready, and for a request. A restarted broker waits 9 s for its old session.
@@ -37,6 +39,9 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const LARGE_RECORD_BYTES: usize = 200_000;
 /// Pause between them, so that the segments are seen to roll.
 const LARGE_RECORD_PAUSE: Duration = Duration::from_millis(200);
+
+/// Pause between two looks at the log of a controller that is about to append a topic.
+const APPEND_PAUSE: Duration = Duration::from_millis(20);
 
 type Failure = Box<dyn Error>;
 
@@ -66,6 +71,7 @@ fn owned(configs: &[(&str, &str)]) -> BTreeMap<String, String> {
 pub(crate) struct Stage {
     pub(crate) cluster: Cluster,
     client: Client,
+    pub(crate) partitions: i32,
     observer: Observer,
     tasks: RefCell<JoinSet<()>>,
     probes: Vec<(Acks, watch::Sender<Sending>)>,
@@ -74,7 +80,11 @@ pub(crate) struct Stage {
 
 impl Stage {
     /// Waits until the cluster is ready, and begins to observe it.
-    pub(crate) async fn open(cluster: Cluster, probes: &[Acks], observer: Observer) -> Result<Self, Failure> {
+    pub(crate) async fn open(
+        cluster: Cluster,
+        scenario: &Scenario,
+        observer: Observer,
+    ) -> Result<Self, Failure> {
         cluster.ready(TIMEOUT).await?;
         let mut options = Options {
             client_id: TOPIC.to_owned(),
@@ -92,7 +102,8 @@ impl Stage {
             client: Client::connect(options).await?,
             observer,
             tasks: RefCell::new(tasks),
-            probes: probes.iter().map(|acks| (*acks, watch::Sender::new(Sending::On))).collect(),
+            partitions: scenario.partitions,
+            probes: scenario.probes.iter().map(|acks| (*acks, watch::Sender::new(Sending::On))).collect(),
             is_consumer_doomed: Rc::default(),
         })
     }
@@ -105,6 +116,12 @@ impl Stage {
         Address { host: "127.0.0.1".to_owned(), port }
     }
 
+    fn log_directory(&self, id: NodeId, log: &str) -> PathBuf {
+        let state = self.cluster.state();
+        let node = state.node(id.0).expect("the cluster has the nodes of the cast");
+        self.cluster.cluster_dir().dir().join(node.dir_name()).join(log)
+    }
+
     /// Carries out an action. `copy_rate` is the throttle of [`StepAction::AllowCopy`].
     pub(crate) async fn perform(
         &self,
@@ -114,7 +131,9 @@ impl Stage {
     ) -> Result<(), Failure> {
         let target = |role| Target::Node(cast.node(role).0);
         match action {
-            StepAction::CreateTopic(name, configs) => create_topic(&self.client, name, configs).await?,
+            StepAction::CreateTopic(name, configs) => {
+                create_topic(&self.client, name, self.partitions, configs).await?
+            }
             StepAction::TryTopic(name) => self.try_topic(name).await?,
             StepAction::SubmitTopic(name) => self.submit_topic(name, cast.controller).await?,
             StepAction::SetConfig(key, value) => {
@@ -157,6 +176,10 @@ impl Stage {
                 }
             }
             StepAction::WriteKeys(keys) => self.write_keys(keys).await?,
+            StepAction::LookUp(offset) => {
+                let directory = self.log_directory(cast.leader, &Log::Partition.name());
+                self.observer.tell(Observation::LookedUp(Lookup::read(&directory, Offset(offset))?));
+            }
             StepAction::StartConsumer(index) => {
                 let is_doomed = if index == 0 { Rc::clone(&self.is_consumer_doomed) } else { Rc::default() };
                 self.spawn(feeds::consume(
@@ -183,8 +206,13 @@ impl Stage {
 
     fn start_probes(&self) {
         for (acks, switch) in &self.probes {
-            let probe =
-                feeds::run_probe(self.client.options().clone(), *acks, switch.clone(), self.observer.clone());
+            let probe = feeds::run_probe(
+                self.client.options().clone(),
+                self.partitions,
+                *acks,
+                switch.clone(),
+                self.observer.clone(),
+            );
             self.tasks.borrow_mut().spawn_local(probe);
         }
     }
@@ -205,7 +233,7 @@ impl Stage {
             Client::connect(Options { timeout: TRY_TIMEOUT, ..self.client.options().clone() }).await?;
 
         let began = Instant::now();
-        match create_topic(&client, name, &[]).await {
+        match create_topic(&client, name, 1, &[]).await {
             Err(error) if matches!(error.class(), ErrorClass::TimedOut | ErrorClass::Temporary) => {
                 self.observer.tell(Observation::TimedOut(began.elapsed()));
                 Ok(())
@@ -214,7 +242,7 @@ impl Stage {
         }
     }
 
-    async fn submit_topic(&self, name: &'static str, controller: NodeId) -> Result<(), kr_client::Error> {
+    async fn submit_topic(&self, name: &'static str, controller: NodeId) -> Result<(), Failure> {
         let topic = CreatableTopic::default()
             .with_name(TopicName(StrBytes::from_static_str(name)))
             .with_num_partitions(1)
@@ -230,6 +258,16 @@ impl Stage {
         self.tasks
             .borrow_mut()
             .spawn_local(async move { drop(connection.call(version, request, TIMEOUT).await) });
+
+        let mut log = LogFiles::new(self.log_directory(controller, METADATA_LOG));
+        let began = Instant::now();
+        while !log.records_from(Offset::ZERO).any(|record| record.created_topic() == Some(name)) {
+            if began.elapsed() > TIMEOUT {
+                return Err(format!("controller {controller} has not appended the topic").into());
+            }
+            tokio::time::sleep(APPEND_PAUSE).await;
+            log.refresh()?;
+        }
         Ok(())
     }
 
@@ -260,12 +298,17 @@ fn check(reports: Vec<NodeReport>) -> Result<(), String> {
     reports.into_iter().find_map(|report| report.error).map_or(Ok(()), Err)
 }
 
-async fn create_topic(client: &Client, name: &str, configs: Configs) -> Result<(), kr_client::Error> {
+async fn create_topic(
+    client: &Client,
+    name: &str,
+    partitions: i32,
+    configs: Configs,
+) -> Result<(), kr_client::Error> {
     let topic = NewTopic {
         name: name.to_owned(),
         partitions: None,
         replication_factor: None,
-        assignments: vec![BROKERS.to_vec()],
+        assignments: vec![BROKERS.to_vec(); partitions as usize],
         configs: owned(configs),
     };
     client.create_topics(&[topic], false).await?.into_iter().try_for_each(|(_, result)| result.map(drop))

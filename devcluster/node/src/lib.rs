@@ -93,4 +93,4 @@ pub use output::{Level, Output};
 pub use seed::Seed;
 pub use selection::{Api, RegistryRequest, RequestInfo, Selector, SelectorError, Source, Subject};
 pub use start::{StartError, format};
-pub use status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};
+pub use status::{BrokerStatus, ControllerStatus, Deadlines, NodeStatus, QuorumStatus};

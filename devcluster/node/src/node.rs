@@ -33,7 +33,7 @@ use crate::peers::forward::{ForwardDriver, Forwards};
 use crate::quorum::driver::QuorumDriver;
 use crate::quorum::{Quorum, QuorumChange};
 use crate::request::endpoint::LocalEndpoint;
-use crate::status::{BrokerStatus, ControllerStatus, NodeStatus, QuorumStatus};
+use crate::status::{BrokerStatus, ControllerStatus, Deadlines, NodeStatus, QuorumStatus};
 
 /// Kafka node. See the crate documentation for its usage.
 pub struct Node {
@@ -235,6 +235,10 @@ impl Node {
         NodeStatus {
             node_id: self.env.config.node_id,
             roles: self.env.config.roles,
+            deadlines: Deadlines {
+                quorum: self.quorum.raft.state_deadline(),
+                sessions: self.controller.as_ref().map(ControllerState::session_ends).unwrap_or_default(),
+            },
             quorum: QuorumStatus {
                 state: match raft.role {
                     kr_raft::Role::Unattached => "unattached",

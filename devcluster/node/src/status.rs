@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use kr_maps::CollectMap;
 use kr_metadata::Image;
 use kr_wire::ids::{BrokerEpoch, DirectoryId, LeaderEpoch, NodeId, Offset};
+use kr_wire::time::Mono;
 
 use crate::config::Roles;
 
@@ -101,6 +102,15 @@ impl ControllerStatus {
     }
 }
 
+/// Times at which a node acts unless it hears from others.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Deadlines {
+    /// The active controller resigns, or another voter starts an election.
+    pub quorum: Option<Mono>,
+    /// The active controller fences these brokers.
+    pub sessions: BTreeMap<NodeId, Mono>,
+}
+
 /// Status of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeStatus {
@@ -108,6 +118,8 @@ pub struct NodeStatus {
     pub node_id: NodeId,
     /// `process.roles`
     pub roles: Roles,
+    /// Timers that are running.
+    pub deadlines: Deadlines,
     /// Status in the quorum. Brokers without the controller role are observers.
     pub quorum: QuorumStatus,
     /// True if the node is the active controller and has applied all records of earlier epochs.

@@ -63,6 +63,15 @@ impl Raft {
         CheckQuorum { deadline, heard: BTreeSet::new() }
     }
 
+    /// Returns the time at which this replica leaves its state unless it hears from others: a leader resigns, and any
+    /// other voter starts an election.
+    pub fn state_deadline(&self) -> Option<Mono> {
+        match &self.state {
+            State::Leader(leader) => leader.check_quorum.deadline,
+            state => state.election_deadline().filter(|_| self.may_be_elected()),
+        }
+    }
+
     /// Returns the earliest deadline of the current state, the pending requests and the shutdown.
     pub(crate) fn earliest_deadline(&self) -> Option<Mono> {
         let state = match &self.state {

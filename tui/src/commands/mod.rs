@@ -3,6 +3,7 @@
 
 mod actions;
 pub mod key_names;
+pub mod palette;
 
 pub use actions::{CommandAction, InspectAction, RecordAction, ScenarioAction};
 pub use key_names::parse_key;
@@ -103,7 +104,7 @@ const fn of_lab(
     title: &'static str,
 ) -> Command {
     let command = command(what, name, keys, LAB, title);
-    Command { danger: CommandRisk::Lab, hint: Some(hint), is_possible: is_in_lab, ..command }
+    Command { danger: CommandRisk::Lab, hint: Some(hint), is_possible: can_inject_faults, ..command }
 }
 
 /// Creates the command that starts a scenario. The Lab lists it above the nodes, and not among the key hints.
@@ -113,7 +114,11 @@ const fn play_scenario(
     keys: &'static [&'static str],
     title: &'static str,
 ) -> Command {
-    Command { hint: None, ..of_lab(CommandAction::PlayScenario(id), name, keys, "", title) }
+    Command {
+        hint: None,
+        is_possible: can_play,
+        ..of_lab(CommandAction::PlayScenario(id), name, keys, "", title)
+    }
 }
 
 /// Creates a command of the scenario that is playing.
@@ -223,7 +228,7 @@ pub static COMMANDS: &[Command] = &[
         Screen::Pulse,
         "pulse",
         &["1"],
-        "overview: health, leaders and ISRs, controller, groups, events",
+        "overview: health, brokers, controller, topics, groups, events",
     ),
     open_screen(Screen::Quorum, "quorum", &["2"], "the metadata quorum: active controller, epoch, voters"),
     open_screen(Screen::Brokers, "brokers", &["3"], "brokers: state, leaders, replicas"),
@@ -245,9 +250,8 @@ pub static COMMANDS: &[Command] = &[
         Screen::Lab,
         "lab",
         &["8"],
-        "the lab: play scenarios or inject single faults on a development cluster",
-    )
-    .when(|model| model.settings.has_lab),
+        "the lab: play scenarios on a temporary cluster, or inject faults into a dev cluster",
+    ),
     open_screen(Screen::Transactions, "transactions", &["9"], "transactions (txn): open, hanging, abort"),
     open_screen(Screen::Acls, "acls", &["0"], "ACLs: the permissions of each principal"),
     command(
@@ -431,7 +435,7 @@ pub static COMMANDS: &[Command] = &[
     .when(can_explain),
     command(CommandAction::History, "history", &["h"], VIEW, "refresh the leader epochs of the partition")
         .hint("epochs")
-        .when(|model| model.subject_partition().is_some()),
+        .when(|model| model.explained_partition().is_some()),
     command(CommandAction::EventsOf, "events-of", &["E"], VIEW, "events of the selected row")
         .when(|model| model.screen() != Screen::Events && scope_of(model).is_some()),
     command(CommandAction::Pause, "pause", &["space"], VIEW, "pause the display; again to go live")
@@ -503,7 +507,7 @@ pub static COMMANDS: &[Command] = &[
     open_form(CommandAction::EditConfig, "edit-config", &["="], "set or remove a config of the topic")
         .when(|model| model.subject_topic().is_some()),
     play_scenario(ScenarioId::TopicCreated, "play-topic", &["t"], "scenario: a topic is created")
-        .when(is_in_live_lab),
+        .when(can_play_live),
     play_scenario(ScenarioId::LeaderDies, "play-leader", &["p"], "scenario: a partition leader dies"),
     play_scenario(
         ScenarioId::ControllerDies,
@@ -526,9 +530,9 @@ pub static COMMANDS: &[Command] = &[
         "scenario: a broker returns with an empty disk",
     ),
     play_scenario(ScenarioId::ConsumerDies, "play-consumer", &["o"], "scenario: a consumer dies")
-        .when(is_in_live_lab),
+        .when(can_play_live),
     play_scenario(ScenarioId::LogCleaned, "play-segments", &["s"], "scenario: a log is cleaned")
-        .when(is_in_live_lab),
+        .when(can_play_live),
     Command {
         danger: CommandRisk::Lab,
         ..in_scenario(
@@ -593,7 +597,7 @@ pub static COMMANDS: &[Command] = &[
         "palette",
         &[":"],
         PROGRAM,
-        "find a command, or go to `topic orders`, `broker 3`",
+        "find a command, topic, partition, group or broker by its name",
     ),
     command(
         CommandAction::Contexts,
@@ -630,7 +634,7 @@ pub fn scope_of(model: &Model) -> Option<kr_monitor::event::scope::Scope> {
 
 fn can_open(model: &Model) -> bool {
     match model.page() {
-        Page::List { .. } => model.subject().is_some(),
+        Page::List { .. } => model.subject().is_some() || model.is_on_foldable_row(),
         Page::Detail(Entity::Event(number)) => {
             model.cluster_state().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
         }
@@ -644,15 +648,19 @@ fn is_held(model: &Model) -> bool {
     model.frozen.is_some()
 }
 
-fn is_in_lab(model: &Model) -> bool {
-    let is_open = matches!(model.page(), Page::List { screen: Screen::Lab, .. });
-    is_open && model.settings.has_lab && !model.settings.is_read_only && model.scenario.is_none()
+fn can_inject_faults(model: &Model) -> bool {
+    can_play(model) && model.settings.has_lab && !model.settings.is_read_only
 }
 
-/// Like [`is_in_lab`], for keys that had no function up to release 0.10. Only those releases record the keys that start
+/// Returns true if a scenario can start. It has its own cluster, so that the rules of the user's do not matter.
+fn can_play(model: &Model) -> bool {
+    matches!(model.page(), Page::List { screen: Screen::Lab, .. }) && model.scenario.is_none()
+}
+
+/// Like [`can_play`], for keys that had no function up to release 0.10. Only those releases record the keys that start
 /// scenarios.
-fn is_in_live_lab(model: &Model) -> bool {
-    is_in_lab(model) && !model.replays_keys
+fn can_play_live(model: &Model) -> bool {
+    can_play(model) && !model.replays_keys
 }
 
 /// Returns true if the page has a table that can be filtered and sorted.
@@ -672,7 +680,7 @@ fn has_partitions(model: &Model) -> bool {
 fn can_explain(model: &Model) -> bool {
     let is_explained = matches!(model.page(), Page::Detail(Entity::Partition(_) | Entity::Group(_)));
     !is_explained
-        && (model.subject_partition().is_some() || matches!(model.subject(), Some(Entity::Group(_))))
+        && (model.explained_partition().is_some() || matches!(model.subject(), Some(Entity::Group(_))))
 }
 
 fn has_two_panes(model: &Model) -> bool {

@@ -12,6 +12,7 @@
 //!  key hints
 //! ```
 
+pub mod brokers;
 mod frame;
 pub mod map;
 pub mod overview;
@@ -180,7 +181,7 @@ impl Areas {
     /// Returns the rows of the list, without the border of its pane and its column headings.
     pub fn list(&self, model: &Model) -> Rect {
         let pane = match model.page() {
-            Page::List { screen: Screen::Pulse, .. } => return map::rows(model, self.overview.map),
+            Page::List { screen: Screen::Pulse, .. } => return self.overview.map.inner(PANE_MARGIN),
             Page::List { screen: Screen::Lab, .. } => lab(model, self.main).nodes,
             _ => self.main,
         };

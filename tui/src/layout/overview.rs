@@ -1,16 +1,16 @@
-//! Panes of the overview: the verdict, the map and the controller, and then groups and events in the space that is left.
+//! Panes of the overview: the verdict, the brokers, the controller and the topics, and then groups and events in the space that is left.
 
 use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::Rect;
 
-use super::{TIMELINE_ROWS, TWO_PANES, columns, map, rows, table_rows};
+use super::{TIMELINE_ROWS, TWO_PANES, brokers, columns, map, rows, table_rows};
 use crate::model::{Model, verdict};
 use crate::tables::Entity;
 
 /// Height of the controller's pane: one line and the borders.
 const CONTROLLER_ROWS: u16 = 3;
 /// Height up to which the map leaves nothing to groups and events, if it has enough rows.
-const MAP_ROWS_RESERVED: u16 = 16;
+const MAP_ROWS_RESERVED: u16 = 11;
 /// Maximum height that groups and events take from the map.
 const LOWER_ROWS_RESERVED: u16 = 9;
 /// Height of a pane with one line.
@@ -23,7 +23,9 @@ pub struct OverviewPanes {
     pub verdict: Rect,
     /// Progress of a running reassignment.
     pub reassignment: Rect,
-    /// Map of leaders and ISRs.
+    /// Brokers.
+    pub brokers: Rect,
+    /// Topics.
     pub map: Rect,
     /// Controller epochs.
     pub controller: Rect,
@@ -38,19 +40,23 @@ pub struct OverviewPanes {
 impl OverviewPanes {
     /// Divides the body of the page. `migration_rows` stay free below the verdict.
     pub(super) fn new(model: &Model, body: Rect, migration_rows: u16) -> Self {
-        let map_min = map::frame_rows(model) + 1;
-        let spare = body.height.saturating_sub(migration_rows + map_min);
-        let is_moving = !model.cluster_state().reassignments().is_empty();
-        let reassignment = u16::from(is_moving && spare > 1);
-        let spare = spare - reassignment;
-        let controller = if spare > CONTROLLER_ROWS { CONTROLLER_ROWS } else { 0 };
-        let verdict = verdict::height(model).min(spare - controller).max(1);
-        let free = body.height.saturating_sub(verdict + migration_rows + reassignment + controller);
+        let map_min = map::FRAME_ROWS + 1;
+        let mut spare = body.height.saturating_sub(migration_rows + map_min + 1);
+        let mut take = |wanted: u16| {
+            let taken = if wanted <= spare { wanted } else { 0 };
+            spare -= taken;
+            taken
+        };
+        let brokers = take(map::FRAME_ROWS + brokers::lines(model, super::below(body, migration_rows)));
+        let reassignment = take(u16::from(!model.cluster_state().reassignments().is_empty()));
+        let controller = take(CONTROLLER_ROWS);
+        let verdict = verdict::height(model).min(1 + spare);
+        let free = body.height.saturating_sub(verdict + migration_rows + reassignment + brokers + controller);
         let lower = lower_height(model, free, map_min);
 
-        let heights = [verdict, migration_rows, reassignment, free - lower, controller, lower];
-        let [verdict, _, reassignment, map, controller, lower] = rows(body, heights.map(Length));
-        let mut panes = Self { verdict, reassignment, map, controller, ..Self::default() };
+        let heights = [verdict, migration_rows, reassignment, brokers, controller, free - lower, lower];
+        let [verdict, _, reassignment, brokers, controller, map, lower] = rows(body, heights.map(Length));
+        let mut panes = Self { verdict, reassignment, brokers, map, controller, ..Self::default() };
         if !lower.is_empty() {
             panes.split_lower(model, lower);
         }
@@ -99,7 +105,7 @@ fn is_group_picked(model: &Model) -> bool {
     matches!(model.picked, Some(Entity::Group(_)))
 }
 
-/// Returns the part of the free height that the panes below the controller get.
+/// Returns the part of the free height that the panes below the topics get.
 fn lower_height(model: &Model, free: u16, map_min: u16) -> u16 {
     // The height does not follow the filter, so that the panes stay in place while it is typed.
     let list = model.list();
@@ -112,8 +118,9 @@ fn lower_height(model: &Model, free: u16, map_min: u16) -> u16 {
     let requested = match group_count(model) {
         _ if is_group_picked(model) || model.frozen.is_some() => table_rows(2),
         0 => 0,
-        // The worst group always has a row.
-        _ => PANE_ROWS_MIN,
+        // The worst group has a row, unless that leaves too little to the topics.
+        _ if free > 2 * PANE_ROWS_MIN => PANE_ROWS_MIN,
+        _ => 0,
     };
     let height = unneeded.max(reserved).max(requested).min(free.saturating_sub(map_min));
     if height >= PANE_ROWS_MIN { height } else { 0 }

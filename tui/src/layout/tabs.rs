@@ -31,8 +31,7 @@ impl Tab {
 /// Returns the first tabs that fit, or the last ones if the current screen is not among the first.
 pub fn tabs(model: &Model) -> Vec<Tab> {
     let symbols = model.theme.symbols();
-    let numbered =
-        (1..).zip(Screen::ALL).filter(|(_, screen)| *screen != Screen::Lab || model.settings.has_lab);
+    let numbered = (1..).zip(Screen::ALL);
     // The tenth screen has the key 0.
     let mut tabs: Vec<Tab> = numbered
         .map(|(number, screen)| Tab {

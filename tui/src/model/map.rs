@@ -1,9 +1,11 @@
-//! Rows of the map of leaders and ISRs: partitions while they about fit, otherwise topics that can be unfolded.
+//! Rows of the overview's topics: those with a problem, then the busiest, and one row for the idle ones. An open topic is
+//! followed by its partitions.
 //!
-//! A map that the user filters or sorts lists partitions exactly as their own page does.
+//! With a filter or another order, the overview lists partitions exactly as their own page does.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,43 +13,52 @@ use kr_monitor::snapshot::Time;
 use kr_monitor::snapshot::throughput::WriteUnit;
 use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
-use kr_wire::ids::{NodeId, PartitionId};
+use kr_wire::ids::PartitionId;
 
-use super::overview;
-use super::placement::{Placement, ReplicaRole};
+use super::placement::Placement;
+use super::{broker_loads, overview};
 use crate::tables::list::List;
-use crate::tables::map::{MAP, is_topic, topic_index, topic_row};
+use crate::tables::map::{IDLE_ROW, MAP, is_topic, topic_index, topic_row};
 use crate::tables::{RowId, partitions};
 
-/// Lines of the screen that are never rows of the map.
-const OTHER_LINES: u16 = 12;
-/// Number of partitions that get their own rows even on the smallest screen.
-const PARTITION_ROWS_MIN: usize = 18;
-/// The same number for a cluster with few brokers, whose rows are easy to read.
-const SMALL_CLUSTER_ROWS_MIN: usize = 30;
+/// Lines of the screen that neither topics nor brokers get.
+const OTHER_LINES: usize = 13;
 /// Minimum time for which a topic keeps its rank by traffic.
 const RANK_KEPT_FOR: Duration = Duration::from_secs(30);
+/// Time after a move of the cursor in which no row changes its place.
+const HELD_FOR: Duration = Duration::from_secs(15);
+/// Number of measurements without a record after which a topic is idle. They take about a minute.
+const IDLE_MEASUREMENTS: usize = 10;
+/// Number of idle topics that are not worth folding.
+const FEW_IDLE: usize = 2;
 
-/// Reported numbers of a broker's replicas.
-#[derive(Clone, Copy, Debug)]
-pub struct BrokerTotals {
-    /// Leaders, if their number is known.
-    pub leaders: Option<usize>,
-    /// Replicas that are known to be missing from their ISRs.
-    pub out_of_sync: usize,
+/// Order of the topics, by their indexes.
+#[derive(Clone, Debug, Default)]
+struct Arrangement {
+    /// Hash of the topics and their sizes. The indexes are valid while it stays the same.
+    fingerprint: u64,
+    listed: Vec<usize>,
+    idle: Vec<usize>,
+    /// Topics that are open because there is room.
+    opened: BTreeSet<usize>,
 }
 
-/// State of the map besides its [`List`].
+/// State of the overview's topics besides their [`List`].
 #[derive(Clone, Debug, Default)]
 pub struct LeaderMap {
-    /// True if the rows are topics, with the partitions of the unfolded ones.
+    /// True if the rows are topics, with the partitions of the open ones.
     pub has_topic_rows: bool,
     /// Length of the longest name of a listed partition.
     pub name_width: usize,
     /// Start that all long names have. It is the first part to go from a name that does not fit.
     pub shared_prefix: String,
-    /// Topics that the user has unfolded.
-    unfolded: BTreeSet<Arc<str>>,
+    /// True if the idle topics are listed below their row.
+    pub shows_idle: bool,
+    /// Time of the last move of the cursor, while it holds the rows in place.
+    browsed_at: Option<Time>,
+    arrangement: Arc<Arrangement>,
+    /// Topics that the user has opened or closed, with true for the open ones.
+    choices: BTreeMap<Arc<str>, bool>,
     /// Records per second by which each topic is ranked, with the time of that measurement.
     ranks: Arc<BTreeMap<Arc<str>, (u64, Time)>>,
     /// Placements by the index of the topic, so that a frame counts no partitions.
@@ -60,63 +71,104 @@ impl LeaderMap {
         let is_listed = |index: &usize| !list.filter.is_empty() || !list.folded_topics.contains(index);
         let topics: Vec<usize> = cluster.topics_in_order().filter(is_listed).collect();
         let mut listed = 0;
+        let mut fingerprint = DefaultHasher::new();
         self.name_width = 0;
         for index in &topics {
             let topic = &cluster.topics[*index].columns;
             let digits = topic.len().saturating_sub(1).max(1).ilog10() as usize + 1;
             self.name_width = self.name_width.max(topic.name.len() + 1 + digits);
             listed += topic.len();
+            (index, &topic.name, topic.len()).hash(&mut fingerprint);
         }
 
         let names = topics.iter().map(|index| &*cluster.topics[*index].columns.name);
         self.shared_prefix = shared_prefix(names).unwrap_or_default().to_owned();
 
-        if !list.filter.is_empty() || list.sort != MAP.sort {
-            self.has_topic_rows = false;
+        let had_topic_rows = self.has_topic_rows;
+        self.has_topic_rows = list.filter.is_empty() && list.sort == MAP.sort;
+        if !self.has_topic_rows {
             return list.rebuild(cluster, &MAP, (MAP.rows)(cluster));
         }
-
-        let room = usize::from(screen_height.saturating_sub(OTHER_LINES));
-        let rows_min =
-            if overview::has_many_brokers(cluster) { PARTITION_ROWS_MIN } else { SMALL_CLUSTER_ROWS_MIN };
-        self.has_topic_rows = listed > (room + room / 2).max(rows_min);
-        let rows = if self.has_topic_rows {
-            self.topic_rows(cluster, topics, list.is_moved)
-        } else {
-            partition_rows(cluster, &topics)
-        };
 
         let folded: usize = list.folded_topics.iter().map(|index| cluster.topics[*index].columns.len()).sum();
         list.total = listed + folded;
         list.total_without_folded = listed;
-        list.show_arranged(rows, cluster, &MAP);
-    }
 
-    /// Returns the topics, those in trouble first and then the busiest, each followed by its listed partitions. While the
-    /// user is browsing, traffic changes no rank.
-    fn topic_rows(
-        &mut self,
-        cluster: &ClusterState,
-        mut topics: Vec<usize>,
-        is_browsing: bool,
-    ) -> Vec<RowId> {
-        if !is_browsing {
+        let fingerprint = fingerprint.finish();
+        if had_topic_rows && self.browsed_at.is_some() && self.arrangement.fingerprint == fingerprint {
+            return;
+        }
+        if !list.is_moved {
             self.update_ranks(cluster);
         }
-        let name = |index: usize| &cluster.topics[index].columns.name;
-        topics.sort_by_cached_key(|index| {
-            let worst = cluster.summary(*index).and_then(|summary| trouble(summary.worst()));
-            Reverse((worst, self.ranks.get(name(*index)).map_or(0, |(rate, _)| *rate)))
+        self.choices.retain(|name, _| cluster.topic(name).is_some());
+        self.arrangement = Arc::new(self.arrange(cluster, topics, fingerprint, screen_height));
+        list.show_arranged(self.rows(cluster), cluster, &MAP);
+    }
+
+    /// Sorts the topics, sets the idle ones aside, and opens those for which there is room.
+    fn arrange(
+        &self,
+        cluster: &ClusterState,
+        mut listed: Vec<usize>,
+        fingerprint: u64,
+        screen_height: u16,
+    ) -> Arrangement {
+        let topic = |index: usize| &cluster.topics[index].columns;
+        let worst = |index: usize| cluster.summary(index).and_then(|summary| trouble(summary.worst()));
+        let is_measured = overview::measures_rows(cluster);
+        listed.sort_by_cached_key(|index| {
+            let rate = self.ranks.get(&topic(*index).name).map_or(0, |(rate, _)| *rate);
+            Reverse((worst(*index), if is_measured { rate } else { topic(*index).len() as u64 }))
         });
 
-        self.unfolded.retain(|name| cluster.topic(name).is_some());
+        // Replicas that a failed broker lacks are told by its bar, and are no problem of an idle topic.
+        let has_outage = broker_loads::all(cluster).iter().any(|load| load.is_out_of_service);
+        let previous = &self.arrangement;
+        let were_idle =
+            BTreeSet::from_iter(previous.idle.iter().filter(|_| previous.fingerprint == fingerprint));
+        let is_foldable = |index: &usize| {
+            let name = &topic(*index).name;
+            worst(*index).is_none_or(|worst| has_outage && worst == Health::UnderReplicated)
+                && self.choices.get(name) != Some(&true)
+                && is_idle(cluster, name, were_idle.contains(index))
+        };
+        let (mut idle, busy): (Vec<usize>, Vec<usize>) = listed.into_iter().partition(is_foldable);
+        let mut listed = busy;
+        if idle.len() <= FEW_IDLE {
+            listed.append(&mut idle);
+        }
 
-        let mut rows = Vec::with_capacity(topics.len());
-        for index in topics {
-            rows.push(topic_row(index));
-            if self.is_unfolded(name(index)) {
-                rows.extend(rows_below_topic(cluster, index));
+        let height = usize::from(screen_height);
+        let taken = OTHER_LINES + cluster.brokers().len().min(height / 4) + usize::from(!idle.is_empty());
+        let mut room = height.saturating_sub(taken + listed.len());
+        let mut opened = BTreeSet::new();
+        for index in &listed {
+            if topic(*index).len() <= room || listed.len() + idle.len() == 1 {
+                room = room.saturating_sub(topic(*index).len());
+                opened.insert(*index);
+            } else if worst(*index).is_some() {
+                // Healthy partitions must not get the room that these lack.
+                break;
             }
+        }
+        Arrangement { fingerprint, listed, idle, opened }
+    }
+
+    fn rows(&self, cluster: &ClusterState) -> Vec<RowId> {
+        let with_partitions = |index: &usize| {
+            let below =
+                if self.is_open(cluster, *index) { rows_below_topic(cluster, *index) } else { Vec::new() };
+            std::iter::once(topic_row(*index)).chain(below)
+        };
+
+        let Arrangement { listed, idle, .. } = &*self.arrangement;
+        let mut rows: Vec<RowId> = listed.iter().flat_map(with_partitions).collect();
+        if !idle.is_empty() {
+            rows.push(IDLE_ROW);
+        }
+        if self.shows_idle {
+            rows.extend(idle.iter().flat_map(with_partitions));
         }
         rows
     }
@@ -125,59 +177,58 @@ impl LeaderMap {
     fn update_ranks(&mut self, cluster: &ClusterState) {
         let ranks = Arc::make_mut(&mut self.ranks);
         ranks.retain(|name, _| cluster.topic(name).is_some());
-        for name in overview::measured_topics(cluster) {
-            let Some(throughput) = cluster.unrecorded.throughput(&name, cluster.now) else { continue };
+        for name in cluster.topics.iter().map(|topic| &topic.columns.name) {
+            let Some(throughput) = cluster.unrecorded.throughput(name, cluster.now) else { continue };
             let Ok(rate) = throughput.rate(WriteUnit::Records) else { continue };
-            let rate = rate.round() as u64;
+            let rate = rate.ceil() as u64;
 
-            let (ranked, since) = ranks.entry(name).or_insert((rate, cluster.now));
+            let (ranked, since) = ranks.entry(Arc::clone(name)).or_insert((rate, cluster.now));
             let has_changed = rate.abs_diff(*ranked) > rate.min(*ranked);
-            if has_changed && cluster.now.since(*since) >= RANK_KEPT_FOR {
+            if has_changed && (*ranked == 0 || cluster.now.since(*since) >= RANK_KEPT_FOR) {
                 *ranked = rate;
                 *since = cluster.now;
             }
         }
     }
 
-    /// Returns true if the partitions of a topic are listed below it.
-    pub fn is_unfolded(&self, topic: &str) -> bool {
-        self.unfolded.contains(topic)
+    /// Holds the rows in place, because the user moves among them.
+    pub fn hold(&mut self, now: Time) {
+        self.browsed_at = Some(now);
     }
 
-    /// Returns true unless all rows are folded topics.
-    pub fn has_partition_rows(&self) -> bool {
-        !self.has_topic_rows || !self.unfolded.is_empty()
+    /// Lets the rows move again if the user has stopped. Returns true if they were held until now.
+    pub fn release(&mut self, now: Time) -> bool {
+        self.browsed_at.take_if(|since| now.since(*since) >= HELD_FOR).is_some()
     }
 
-    /// Unfolds or folds a topic.
-    pub fn toggle(&mut self, name: Arc<str>) {
-        if !self.unfolded.remove(&name) {
-            self.unfolded.insert(name);
+    /// Returns the indexes of the topics for which the idle row stands.
+    pub fn idle_topics(&self) -> &[usize] {
+        &self.arrangement.idle
+    }
+
+    /// Returns true if the partitions of the topic at an index are listed below it.
+    pub fn is_open(&self, cluster: &ClusterState, index: usize) -> bool {
+        let choice = cluster.topics.get(index).and_then(|topic| self.choices.get(&topic.columns.name));
+        choice.copied().unwrap_or_else(|| self.arrangement.opened.contains(&index))
+    }
+
+    /// Opens or closes the topic at the cursor, or the row of the idle topics.
+    pub fn toggle(&mut self, list: &mut List, cluster: &ClusterState) {
+        let Some(index) = list.row().map(topic_index) else { return };
+        match cluster.topics.get(index) {
+            Some(topic) => {
+                _ = self.choices.insert(Arc::clone(&topic.columns.name), !self.is_open(cluster, index))
+            }
+            None => self.shows_idle = !self.shows_idle,
         }
+        list.show_arranged(self.rows(cluster), cluster, &MAP);
     }
 
-    /// Returns the totals of a broker. Folded internal topics do not count, and a filter has no effect.
-    pub fn totals(&self, cluster: &ClusterState, list: &List, id: NodeId) -> BrokerTotals {
-        let tallies = cluster.broker_tallies(id);
-        let mut totals = BrokerTotals {
-            leaders: tallies.leads.at_least().map(|count| count as usize),
-            out_of_sync: tallies.lagging.at_least().map_or(0, |count| count as usize),
-        };
-
-        let folded: &[usize] = if list.has_folded() { &list.folded_topics } else { &[] };
-        for topic in folded.iter().filter_map(|index| self.placement(cluster, *index)) {
-            let count = |role| topic.counts.get(&(id, role)).copied().unwrap_or(0);
-            totals.leaders = totals.leaders.map(|all| all.saturating_sub(count(ReplicaRole::Leader)));
-            totals.out_of_sync = totals.out_of_sync.saturating_sub(count(ReplicaRole::OutOfSync));
-        }
-        totals
-    }
-
-    /// Stores the placements of the visible topics and of the internal ones, and forgets the others.
+    /// Stores the placements of the visible topics, and forgets the others.
     pub fn keep_placements(&mut self, cluster: &ClusterState, list: &List, height: usize) {
         let visible = list.rows.iter().skip(list.top).take(height).filter(|row| is_topic(**row));
         let mut placements = BTreeMap::new();
-        for index in visible.map(|row| topic_index(*row)).chain(list.folded_topics.iter().copied()) {
+        for index in visible.map(|row| topic_index(*row)) {
             placements.extend(self.placement(cluster, index).map(|placement| (index, placement)));
         }
         self.placements = placements;
@@ -191,6 +242,14 @@ impl LeaderMap {
             _ => Arc::new(Placement::new(&summary)),
         })
     }
+}
+
+/// Returns true if a topic has not received a record lately. To become idle, all its partitions must have been measured.
+fn is_idle(cluster: &ClusterState, topic: &str, was_idle: bool) -> bool {
+    let Some(throughput) = cluster.unrecorded.throughput(topic, cluster.now) else { return false };
+    let is_measured = throughput.rate(WriteUnit::Records).is_ok() && !throughput.is_lower_bound();
+    (was_idle || is_measured)
+        && throughput.last_record_rates(None, IDLE_MEASUREMENTS).iter().all(|rate| *rate == 0.0)
 }
 
 /// Returns the whole words with which all long names start. The names must be sorted.
@@ -207,15 +266,6 @@ fn shared_prefix<'a>(names: impl DoubleEndedIterator<Item = &'a str>) -> Option<
 /// Returns the state if it moves a row to the top.
 fn trouble(health: Health) -> Option<Health> {
     (health.is_problem() || health == Health::Reassigned).then_some(health)
-}
-
-/// Returns the partitions of some topics, worst first. Within a state, those whose leader has moved come first.
-fn partition_rows(cluster: &ClusterState, topics: &[usize]) -> Vec<RowId> {
-    let names = topics.iter().map(|index| &cluster.topics[*index].columns.name);
-    let mut rows = names.flat_map(|name| partitions::rows_in(cluster, name)).collect();
-    partitions::put_moved_first(cluster, &mut rows);
-    rows.sort_by_cached_key(|row| Reverse(trouble(partitions::health(cluster, *row))));
-    rows
 }
 
 /// Returns the partitions of a topic, worst first.

@@ -1,9 +1,11 @@
 //! Model of the terminal UI: the state of the cluster and of the user interface. Pure data that only `update` changes.
 
+pub mod broker_loads;
 pub mod contexts;
 pub mod epochs;
 pub mod export_format;
 pub mod group_position;
+pub mod incident;
 pub mod map;
 pub mod msg;
 pub mod overview;
@@ -34,13 +36,13 @@ use kr_monitor::snapshot::Time;
 use kr_monitor::state::ClusterState;
 use kr_ops::resend::headers::{Origin, origin};
 use kr_records::display::FoundRecord;
-use kr_wire::ids::NodeId;
+use kr_wire::ids::{NodeId, PartitionId};
 
 use crate::change::dialog::{ActionEntry, Dialog};
 use crate::change::form::Form;
 use crate::tables::group_partitions::{self, GROUP_PARTITIONS};
 use crate::tables::list::List;
-use crate::tables::map::MAP;
+use crate::tables::map::{MAP, is_topic};
 use crate::tables::{
     Entity, RecordSource, RowId, Table, TransactionKey, acls, brokers, events, groups, lab, partitions,
     quorum, topics, transactions,
@@ -236,13 +238,18 @@ pub enum Overlay {
     Actions {
         /// Available actions.
         offers: Vec<ActionEntry>,
-        /// Index of the selected action.
-        cursor: usize,
+        /// Index of the selected action, if there is one.
+        cursor: Option<usize>,
     },
     /// Input of the values for a change.
     Form(Form),
     /// Dialog of a change.
     Change(Box<Dialog>),
+}
+
+/// Returns true if the text of a menu is more than a key that has moved its cursor.
+pub fn is_menu_word(typed: &str) -> bool {
+    !matches!(typed, "" | "j" | "k")
 }
 
 /// Protection against text that is typed while no input is open.
@@ -318,6 +325,8 @@ pub struct Model {
     pub map: LeaderMap,
     /// Current overlay.
     pub overlay: Option<Overlay>,
+    /// Text that was typed in the open menu.
+    pub menu_text: String,
     /// Protection against typed text, while it is active.
     pub stray_text: Option<StrayText>,
     /// Dialog, menu or page on which a key can start a change, if one is open.
@@ -384,6 +393,7 @@ impl Model {
             group_partitions: List::default(),
             map: LeaderMap::default(),
             overlay: None,
+            menu_text: String::new(),
             stray_text: None,
             question: None,
             pause_before_question: PASTE_PAUSE,
@@ -582,6 +592,19 @@ impl Model {
         }
     }
 
+    /// Returns true if the cursor of the overview is on a row that opens in place: a topic, or the idle topics.
+    pub fn is_on_foldable_row(&self) -> bool {
+        self.shows_overview() && self.picked.is_none() && self.list().row().is_some_and(is_topic)
+    }
+
+    /// Opens or closes that row.
+    pub fn toggle_row(&mut self) {
+        let cluster = self.shared_cluster_state();
+        let list = self.lists.get_mut(&Screen::Pulse).expect("every screen has a list");
+        self.map.toggle(list, &cluster);
+        self.map.hold(self.clock);
+    }
+
     /// Returns true if the page lists all topics or their partitions.
     pub fn lists_all_topics(&self) -> bool {
         matches!(
@@ -598,6 +621,16 @@ impl Model {
             Entity::Event(number) => self.cluster_state().event(*number)?.change.topic_partition(),
             _ => None,
         }
+    }
+
+    /// Returns the partition to explain: that of the page's object, or the worst one of a topic on the overview.
+    pub fn explained_partition(&self) -> Option<TopicPartition> {
+        let Some(Entity::Topic(name)) = self.subject().filter(|_| self.shows_overview()) else {
+            return self.subject_partition().cloned();
+        };
+        let summary = self.cluster_state().topic_summary(name)?;
+        let worst = summary.unhealthy().iter().rev().max_by_key(|(_, health)| *health);
+        Some(TopicPartition::new(name.clone(), worst.map_or(PartitionId(0), |(number, _)| *number)))
     }
 
     /// Returns the topic of the page's object, if it has one.

@@ -6,19 +6,12 @@ use kr_monitor::snapshot::Broker;
 use kr_monitor::snapshot::throughput::{Throughput, WriteUnit};
 use kr_monitor::state::ClusterState;
 
-/// Maximum number of partitions for which the overview measures the traffic. More would need several polls.
+/// Maximum number of partitions for which the overview sums the traffic. More need several polls.
 const MEASURED_MAX: usize = 2_500;
-/// Maximum number of partitions for which it measures at least the visible topics.
+/// Maximum number of partitions for which it measures the visible topics, and the others in turns.
 const ROWS_MEASURED_MAX: usize = 20_000;
 /// Maximum number of brokers for both. Each costs requests that the search for problems needs.
 const MEASURED_BROKERS_MAX: usize = 12;
-/// Maximum number of brokers of a small cluster.
-const FEW_BROKERS: usize = 6;
-
-/// Returns true if the map has too many columns to be read replica by replica.
-pub fn has_many_brokers(cluster: &ClusterState) -> bool {
-    cluster.brokers().len() > FEW_BROKERS
-}
 
 /// Returns true if the rows of the map show their traffic.
 pub fn measures_rows(cluster: &ClusterState) -> bool {
@@ -30,7 +23,7 @@ pub fn measures_all(cluster: &ClusterState) -> bool {
     measures_rows(cluster) && cluster.counts.partitions <= MEASURED_MAX
 }
 
-/// Returns the topics whose traffic is summed and ranked: those of the user, unless the cluster is too large.
+/// Returns the topics whose traffic is summed: those of the user, unless the cluster is too large.
 pub fn measured_topics(cluster: &ClusterState) -> Vec<Arc<str>> {
     if !measures_all(cluster) {
         return Vec::new();

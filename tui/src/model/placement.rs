@@ -1,5 +1,6 @@
-//! Roles of replicas on the map, and their numbers for each topic and broker.
+//! Roles of replicas, and the leaders and ISRs of a topic as a whole.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use kr_monitor::snapshot::{OngoingReassignment, Partition};
@@ -8,26 +9,21 @@ use kr_monitor::state::health::Health;
 use kr_monitor::state::topic_summary::TopicSummary;
 use kr_wire::ids::NodeId;
 
-kr_text::named_enum! {
-    /// Role of a replica, in the order of the legend.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    pub enum ReplicaRole {
-        /// Leader.
-        Leader = "leader",
-        /// Follower in the ISR.
-        InSync = "in sync",
-        /// Replica that is missing from the ISR.
-        OutOfSync = "out of sync",
-        /// Replica whose reported role cannot be trusted.
-        Unknown = "unknown",
-        /// Replica that a reassignment adds.
-        Adding = "adding",
-        /// Replica that a reassignment removes.
-        Removing = "removing",
-    }
-
-    /// Returns the text for the legend.
-    pub fn label;
+/// Role of a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ReplicaRole {
+    /// Leader.
+    Leader,
+    /// Follower in the ISR.
+    InSync,
+    /// Replica that is missing from the ISR.
+    OutOfSync,
+    /// Replica whose reported role cannot be trusted.
+    Unknown,
+    /// Replica that a reassignment adds.
+    Adding,
+    /// Replica that a reassignment removes.
+    Removing,
 }
 
 impl ReplicaRole {
@@ -62,29 +58,52 @@ impl ReplicaRole {
     }
 }
 
-/// Numbers of a topic's replicas by broker and reported role.
+/// Leaders and ISRs of a topic.
 #[derive(Clone, Debug)]
 pub struct Placement {
     source: TopicSummary,
     /// State of the worst partition.
     pub worst: Health,
-    /// Numbers that are not zero.
-    pub counts: BTreeMap<(NodeId, ReplicaRole), usize>,
+    /// Number of leaders on each broker that has a replica.
+    pub leaders: BTreeMap<NodeId, usize>,
+    /// Replicas of the partition that lacks the most.
+    pub weakest: IsrSize,
+}
+
+/// Numbers of a partition's replicas, without those that a reassignment still copies.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct IsrSize {
+    /// Replicas that are not in the ISR.
+    pub missing: usize,
+    /// All replicas.
+    pub replicas: usize,
 }
 
 impl Placement {
     /// Counts the replicas of a topic.
     pub fn new(summary: &TopicSummary) -> Self {
-        let mut counts = BTreeMap::new();
+        let mut leaders = BTreeMap::new();
+        let mut sizes = Vec::new();
         for (number, partition) in summary.topic().partitions() {
             let reassignment = summary.criteria.of(number).reassignment;
+            let mut size = IsrSize::default();
             for id in partition.replicas {
-                for role in ReplicaRole::reported(&partition, reassignment, *id) {
-                    *counts.entry((*id, role)).or_default() += 1;
-                }
+                let role = ReplicaRole::reported(&partition, reassignment, *id).next();
+                *leaders.entry(*id).or_default() += usize::from(role == Some(ReplicaRole::Leader));
+                size.replicas += usize::from(role != Some(ReplicaRole::Adding));
+                size.missing +=
+                    usize::from(matches!(role, Some(ReplicaRole::OutOfSync | ReplicaRole::Unknown)));
             }
+            sizes.push(size);
         }
-        Self { source: summary.clone(), worst: summary.worst(), counts }
+
+        let weakest = sizes.into_iter().max_by_key(|size| (size.missing, Reverse(size.replicas)));
+        Self {
+            source: summary.clone(),
+            worst: summary.worst(),
+            leaders,
+            weakest: weakest.unwrap_or_default(),
+        }
     }
 
     /// Returns true if the topic has not changed since it was counted.

@@ -1,5 +1,5 @@
-//! Verdict at the top of the overview: the headline that the commands have too, the numbers of partitions by state, and
-//! what is unknown.
+//! Verdict at the top of the overview: the headline that the commands have too, the numbers of partitions by state, the
+//! chain of events, and what is unknown.
 
 use kr_health::{Cause, Checked, Data, Outcome};
 use kr_monitor::format;
@@ -7,6 +7,7 @@ use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Counts;
 use unicode_width::UnicodeWidthStr;
 
+use super::incident::Incident;
 use super::page_age::page_age;
 use super::{Model, overview};
 use crate::theme::Tone;
@@ -28,8 +29,10 @@ pub struct Verdict {
     pub outcome: Outcome,
     /// Name of the outcome, with the worst cause.
     pub headline: Phrase,
-    /// Numbers of brokers, partitions and notes, most important first.
+    /// Numbers of brokers, partitions and notes that fit beside the headline, most important first.
     pub counts: Vec<Phrase>,
+    /// Latest incident.
+    pub incident: Incident,
     /// Further alarms, and what is unknown. They have a line of their own.
     pub remarks: Vec<Phrase>,
 }
@@ -63,18 +66,6 @@ impl Verdict {
             _ => (verdict.headline(), if verdict.worst.is_some() { Tone::Warn } else { Tone::Plain }),
         };
 
-        let mut counts = Vec::new();
-        if alarms.is_empty() && !is_limited && cluster.cluster.is_some() {
-            let in_service = cluster.brokers().iter().filter(|broker| !broker.is_fenced).count();
-            counts.push((format::counted(in_service as i64, "broker"), Tone::Plain));
-        }
-        if cluster.topics_as_of.is_some() {
-            counts.extend(partition_counts(model));
-        }
-        if !notes.is_empty() {
-            counts.push((format::counted(notes.len() as i64, "note"), Tone::Dim));
-        }
-
         let further =
             alarms.iter().skip(1).filter(|alarm| !alarm.is_joined_with(&alarms[0])).take(FURTHER_ALARMS_MAX);
         let mut remarks: Vec<Phrase> =
@@ -88,12 +79,29 @@ impl Verdict {
         if outcome == Outcome::Unknown && cluster.topics_as_of.is_some() {
             remarks.push(("no alarms".to_owned(), Tone::Plain));
         }
-        remarks.extend(unknown);
-        Self { outcome, headline, counts, remarks }
+        // Beside an alarm, a gap in the data matters only if it makes the numbers doubtful. The list of alarms has all.
+        remarks.extend(unknown.filter(|(_, tone)| alarms.is_empty() || *tone != Tone::Dim));
+
+        let counts = counts(model, Wording::Full);
+        let mut shown = Self { outcome, headline, counts, incident: Incident::latest(cluster), remarks };
+        shown.shorten(model, !alarms.is_empty());
+        shown
     }
 
-    /// Returns the number of counts that fit beside the headline. The others continue in the second line.
-    pub fn counts_in_first_line(&self, width: u16) -> usize {
+    /// Makes the first line fit. An alarm is told in fewer words, and keeps only its most serious counts if need be.
+    fn shorten(&mut self, model: &Model, is_alarm: bool) {
+        let width = model.size.0;
+        if is_alarm && self.fitting_counts(width) < self.counts.len() {
+            self.counts = counts(model, Wording::Short);
+        }
+
+        let fitting = self.fitting_counts(width);
+        let rest = self.counts.drain(fitting..).filter(|(_, tone)| !is_alarm || *tone == Tone::Bad);
+        self.remarks.splice(0..0, rest);
+    }
+
+    /// Returns the number of counts that fit beside the headline.
+    fn fitting_counts(&self, width: u16) -> usize {
         let mut used = FIRST_LINE_PADDING + self.headline.0.width();
         for (index, (text, _)) in self.counts.iter().enumerate() {
             if used + text.len() > usize::from(width) {
@@ -108,8 +116,34 @@ impl Verdict {
 /// Returns the number of lines of the verdict, from 1 to 3.
 pub fn height(model: &Model) -> u16 {
     let verdict = Verdict::new(model);
-    let counts_continue = verdict.counts_in_first_line(model.size.0) < verdict.counts.len();
-    1 + u16::from(counts_continue) + u16::from(!verdict.remarks.is_empty())
+    1 + u16::from(!verdict.incident.steps.is_empty()) + u16::from(!verdict.remarks.is_empty())
+}
+
+/// Length of the counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wording {
+    Full,
+    /// Without the word `partitions` and the number of notes.
+    Short,
+}
+
+fn counts(model: &Model, wording: Wording) -> Vec<Phrase> {
+    let cluster = model.cluster_state();
+    let alarms = cluster.alarms().len();
+    let notes = model.causes().len() - alarms;
+
+    let mut counts = Vec::new();
+    if alarms == 0 && cluster.diagnosis.hidden.topics.is_none() && cluster.cluster.is_some() {
+        let in_service = cluster.brokers().iter().filter(|broker| !broker.is_fenced).count();
+        counts.push((format::counted(in_service as i64, "broker"), Tone::Plain));
+    }
+    if cluster.topics_as_of.is_some() {
+        counts.extend(partition_counts(model, wording));
+    }
+    if notes > 0 && wording == Wording::Full {
+        counts.push((format::counted(notes as i64, "note"), Tone::Dim));
+    }
+    counts
 }
 
 fn has_problems(counts: Counts) -> bool {
@@ -145,35 +179,34 @@ fn unknown(model: &Model) -> Option<Phrase> {
     Some((reason, Tone::Dim))
 }
 
-/// Returns the numbers of partitions by state, worst first. Each says how many of them have no row, because they belong
-/// to folded internal topics.
-fn partition_counts(model: &Model) -> Vec<Phrase> {
+/// Returns the numbers of partitions by state, worst first. They include internal topics.
+fn partition_counts(model: &Model, wording: Wording) -> Vec<Phrase> {
     let cluster = model.cluster_state();
     let all = cluster.counts;
-    let folded_topics = model.list().folded_topics.iter().filter_map(|index| cluster.summary(*index));
-    let folded: Counts = folded_topics.map(|summary| summary.counts).sum();
     let is_certain = overview::are_states_certain(cluster);
 
     let mut phrases = Vec::new();
     let states = [
-        (all.offline, folded.offline, "offline", Tone::Bad),
-        (awaiting_failover(cluster), 0, "whose leader does not answer", Tone::Bad),
-        (all.online_below_min(), folded.online_below_min(), "below min ISR", Tone::Bad),
-        (all.under_replicated, folded.under_replicated, "under-replicated", Tone::Plain),
-        (all.unknown_min, folded.unknown_min, "with unknown min ISR", Tone::Plain),
+        (all.offline, "offline", Tone::Bad),
+        (awaiting_failover(cluster), "with a silent leader", Tone::Bad),
+        (all.online_below_min(), "below min ISR", Tone::Bad),
+        (all.under_replicated, "under-replicated", Tone::Plain),
+        (all.unknown_min, "with unknown min ISR", Tone::Plain),
     ];
-    for (count, internal, state, tone) in states.into_iter().filter(|(count, ..)| *count > 0) {
+    for (count, state, tone) in states.into_iter().filter(|(count, ..)| *count > 0) {
         let count = count as i64;
-        let number =
-            if phrases.is_empty() { format::counted(count, "partition") } else { format::count(count) };
-        phrases.push((format!("{number} {state}{}", internal_share(internal)), tone));
+        let has_noun = phrases.is_empty() && wording == Wording::Full;
+        let number = if has_noun { format::counted(count, "partition") } else { format::count(count) };
+        phrases.push((format!("{number} {state}"), tone));
     }
 
     if phrases.is_empty() {
         let are_in_sync = is_certain && all.partitions > 0 && !cluster.excused().contains(Data::Replicas);
         let state = if are_in_sync { " in sync" } else { "" };
         let number = format::counted(all.partitions as i64, "partition");
-        phrases.push((format!("{number}{state}{}", internal_share(folded.partitions)), Tone::Plain));
+        let folded = model.list().folded_topics.iter().filter_map(|index| cluster.summary(*index));
+        let internal = internal_share(folded.map(|summary| summary.counts.partitions).sum());
+        phrases.push((format!("{number}{state}{internal}"), Tone::Plain));
     } else if is_certain && all.offline == 0 {
         phrases.push(("none offline".to_owned(), Tone::Plain));
     }

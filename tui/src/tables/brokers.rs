@@ -59,6 +59,9 @@ const COLUMNS: &[Column] = &[
         Field::maybe(broker_of(cluster_state, row).map(|b| b.id.0.into()), "-")
     })
     .measured(Measure::NodeId)
+    .found_by_name(|cluster_state, row, word| {
+        broker_of(cluster_state, row).is_some_and(|broker| format!("broker {}", broker.id).contains(word))
+    })
     .about("node.id"),
     Column::text("state", "STATE", 8, |cluster_state, row| {
         broker_of(cluster_state, row).map_or(Field::Missing("-"), |broker| state(cluster_state, broker).0)

@@ -6,7 +6,7 @@
 //! op     = "=" | "!=" | "<" | "<=" | ">" | ">=" | "~"
 //! ```
 //!
-//! A word matches any text of a row, ignoring case. `=`, `<` and similar operators compare numbers if both sides are
+//! A word matches any text of a row and names such as `orders-7`, ignoring case. `=`, `<` and similar operators compare numbers if both sides are
 //! numbers, otherwise text. The value can be another field: `isr<rf`. `~` searches a text for one or more parts:
 //! `topic~orders|pay`. For lists of nodes, it checks whether they contain a node: `isr~3`. Sizes and durations may have
 //! units: `size>1.5MB`, `since<1m22s`. Unknown values match nothing.
@@ -17,6 +17,7 @@ use std::sync::Arc;
 use kr_monitor::state::ClusterState;
 
 use super::measure::Measure;
+use super::partitions::split_name;
 use super::{Column, Field, Numbers, RowId};
 
 /// Parsed filter with its original text.
@@ -71,11 +72,16 @@ impl Filter {
     /// Parses a filter for these columns. The error is a message for the user.
     pub fn parse(text: &str, columns: &'static [Column]) -> Result<Self, String> {
         let text = with_units(&remove_blanks(text), columns);
-        let terms = text
-            .split_whitespace()
-            .filter(|word| *word != "and")
-            .map(|word| Term::parse(word, columns))
-            .collect::<Result<_, _>>()?;
+        let mut words = text.split_whitespace().filter(|word| *word != "and").peekable();
+        let mut terms = Vec::new();
+        while let Some(word) = words.next() {
+            // The name of a broker is one word.
+            let id = words.next_if(|id| word.eq_ignore_ascii_case("broker") && id.parse::<u32>().is_ok());
+            terms.push(Term::parse(
+                &id.map_or_else(|| word.to_owned(), |id| format!("{word} {id}")),
+                columns,
+            )?);
+        }
         Ok(Self { text, terms })
     }
 
@@ -211,8 +217,8 @@ struct PreparedTerm<'a> {
 }
 
 enum PreparedCondition<'a> {
-    /// Word, and the columns that may contain it.
-    Word(&'a str, Vec<TextMatcher>),
+    /// Word, the columns that may contain it, and the test of a row's whole name.
+    Word(&'a str, Vec<TextMatcher>, Option<fn(&ClusterState, RowId, &str) -> bool>),
     /// Comparison, and the rows that have a value.
     Compare {
         column: &'static Column,
@@ -249,7 +255,8 @@ impl<'a> PreparedTerm<'a> {
 
         let what = match &term.what {
             Condition::Word(word) => {
-                PreparedCondition::Word(word, TextMatcher::all_for(word, cluster, columns))
+                let has_name = columns.iter().find_map(|column| column.has_name);
+                PreparedCondition::Word(word, TextMatcher::all_for(word, cluster, columns), has_name)
             }
             Condition::Compare { field, op, value } => {
                 let field = column(field);
@@ -288,11 +295,16 @@ impl<'a> PreparedTerm<'a> {
             }
         }
 
-        if let PreparedCondition::Word(_, texts) = &self.what
+        if let PreparedCondition::Word(word, texts, has_name) = &self.what
             && let [TextMatcher { column: Column { order: Some(order), .. }, found: Some(found), .. }] =
                 &texts[..]
         {
-            let is_found = |row: &RowId| found.get(order(*row) as usize) == Some(&true);
+            // These tables have names of partitions, which few words can be part of.
+            let has_name = has_name.filter(|_| split_name(word).is_some());
+            let is_found = |row: &RowId| {
+                found.get(order(*row) as usize) == Some(&true)
+                    || has_name.is_some_and(|has_name| has_name(cluster, *row, word))
+            };
             return rows.iter().copied().filter(|row| is_found(row) != self.is_negated).collect();
         }
 
@@ -301,8 +313,9 @@ impl<'a> PreparedTerm<'a> {
 
     fn matches(&mut self, cluster: &ClusterState, row: RowId) -> bool {
         let found = match &mut self.what {
-            PreparedCondition::Word(word, texts) => {
+            PreparedCondition::Word(word, texts, has_name) => {
                 texts.iter_mut().any(|texts| texts.hold(word, cluster, row))
+                    || has_name.is_some_and(|has_name| has_name(cluster, row, word))
             }
             PreparedCondition::Compare { rows_with_value: Some(rows), .. }
                 if rows.binary_search(&row).is_err() =>

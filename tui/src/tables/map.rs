@@ -1,10 +1,13 @@
-//! Table behind the map of leaders and ISRs: the table of partitions, with further rows that stand for whole topics.
+//! Table behind the topics of the overview: the table of partitions, with further rows that stand for whole topics.
 
 use super::partitions::PARTITIONS;
 use super::{Entity, RowId, Table};
 
 /// Partition number in the row of a topic. No partition has it.
 const WHOLE_TOPIC: u64 = u32::MAX as u64;
+
+/// Row that stands for all idle topics. No topic has its index.
+pub const IDLE_ROW: RowId = RowId(u64::MAX);
 
 /// Table of the map.
 pub static MAP: Table = Table {

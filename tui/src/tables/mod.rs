@@ -234,6 +234,8 @@ pub struct Column {
     pub numbers: Option<Numbers>,
     /// Returns for each number of [`Column::order`] whether its text contains a word; requires a settled snapshot.
     pub search: Option<fn(&ClusterState, &str) -> Vec<bool>>,
+    /// Returns true if a word is part of a name such as `orders-7` or `broker 2`, which no single cell has.
+    pub has_name: Option<fn(&ClusterState, RowId, &str) -> bool>,
 }
 
 /// Appends a number for each row; NaN if there is none.
@@ -282,6 +284,7 @@ impl Column {
             filled: None,
             numbers: None,
             search: None,
+            has_name: None,
         }
     }
 
@@ -363,6 +366,11 @@ impl Column {
     /// Sets a function that searches all texts at once.
     pub const fn searched(self, search: fn(&ClusterState, &str) -> Vec<bool>) -> Self {
         Self { search: Some(search), ..self }
+    }
+
+    /// Sets a function that finds rows by their whole names.
+    pub const fn found_by_name(self, has_name: fn(&ClusterState, RowId, &str) -> bool) -> Self {
+        Self { has_name: Some(has_name), ..self }
     }
 
     /// Sets a function that returns the age of outdated values.

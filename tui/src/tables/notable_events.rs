@@ -7,15 +7,12 @@ use kr_monitor::state::ClusterState;
 use kr_monitor::state::event_groups::EventGroup;
 use kr_wire::ids::NodeId;
 
-use super::{RowId, events};
-
 /// Number of recent groups of events that are searched for each frame.
 const SEARCHED_MAX: usize = 2_000;
 
-/// Returns the newest notable events as rows of the event table, newest first.
-pub fn newest(cluster: &ClusterState, count: usize) -> Vec<RowId> {
-    let recent = cluster.event_groups.iter().rev().take(SEARCHED_MAX);
-    events::newest(recent.filter(|group| is_notable(cluster, group)), count)
+/// Returns the recent groups of notable events, newest first.
+pub fn groups(cluster: &ClusterState) -> impl Iterator<Item = &EventGroup> {
+    cluster.event_groups.iter().rev().take(SEARCHED_MAX).filter(|group| is_notable(cluster, group))
 }
 
 fn is_notable(cluster: &ClusterState, group: &EventGroup) -> bool {

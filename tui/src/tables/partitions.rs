@@ -36,7 +36,12 @@ const COLUMNS: &[Column] = &[
     .ordered(|row| row.0 >> 32)
     .searched(|cluster_state, word| cluster_state.partition_columns.names_containing(word))
     .about("topic name"),
-    Column::number("part", "PART", 4, |_, row| Field::Number(i64::from(number(row).0))).about("partition"),
+    Column::number("part", "PART", 4, |_, row| Field::Number(i64::from(number(row).0)))
+        .found_by_name(|cluster_state, row, word| {
+            let topic = cluster_state.topics.get(topic_of(row));
+            topic.is_some_and(|topic| names_partition(word, &topic.columns.name, number(row).0..=number(row).0))
+        })
+        .about("partition"),
     Column::number("leader", "LEAD", 4, |cluster_state, row| {
         Field::maybe(facts(cluster_state, row).and_then(|p| p.leader).map(|id| id.0.into()), "none")
     })
@@ -126,6 +131,20 @@ const COLUMNS: &[Column] = &[
     .with_synonyms(&Health::SYNONYMS)
     .about("ok, not preferred (not on its preferred leader), reassigning, under-replicated, below min ISR or offline"),
 ];
+
+/// Splits text such as `orders-7` or `orders-` into the end of a topic's name and the start of a partition's number.
+pub fn split_name(text: &str) -> Option<(&str, &str)> {
+    text.rsplit_once('-')
+        .filter(|(topic, digits)| !topic.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+/// Returns true if a lower-case word reaches from the name of a topic into the number of one of these partitions.
+pub fn names_partition(word: &str, topic: &str, mut numbers: impl Iterator<Item = i32>) -> bool {
+    let Some((end, digits)) = split_name(word) else { return false };
+    let tail = topic.len().checked_sub(end.len()).and_then(|start| topic.get(start..));
+    tail.is_some_and(|tail| tail.eq_ignore_ascii_case(end))
+        && numbers.any(|number| number.to_string().starts_with(digits))
+}
 
 /// Returns the former leader of the row's partition while its move is marked.
 pub fn former_leader(cluster_state: &ClusterState, row: RowId) -> Option<String> {

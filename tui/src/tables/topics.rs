@@ -31,6 +31,9 @@ pub static TOPICS: Table = Table {
     sort: None,
 };
 
+/// Maximum number of groups whose lag the page of a topic requests.
+pub const READERS_MAX: usize = 30;
+
 /// Columns that are known only for the topics that the poller measures.
 pub const MEASURED: [&str; 3] = ["records", "rate", "bytes"];
 
@@ -42,6 +45,11 @@ const COLUMNS: &[Column] = &[
     .named()
     .ordered(|row| row.0)
     .searched(|cluster_state, word| cluster_state.partition_columns.names_containing(word))
+    .found_by_name(|cluster_state, row, word| {
+        let topic = topic_of(cluster_state, row).map(|topic| &topic.columns);
+        topic
+            .is_some_and(|topic| super::partitions::names_partition(word, &topic.name, 0..topic.len() as i32))
+    })
     .about("topic name"),
     Column::number("parts", "PARTS", 5, |cluster_state, row| {
         Field::maybe(topic_of(cluster_state, row).map(|topic| topic.columns.len() as i64), "-")

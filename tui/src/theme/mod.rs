@@ -7,6 +7,7 @@ pub mod escape;
 mod symbols;
 
 use kr_health::Severity;
+use kr_wire::ids::LeaderEpoch;
 use ratatui::style::{Color, Modifier, Style};
 use ratatui::text::{Line, Span};
 
@@ -163,10 +164,16 @@ impl Theme {
         }
     }
 
-    /// Returns the style of the records of an epoch, by its position among the epochs of a log.
-    pub fn epoch(&self, index: usize) -> Style {
+    /// Returns the style of the records of an epoch. It does not depend on the other epochs of a log.
+    pub fn epoch(&self, epoch: LeaderEpoch) -> Style {
+        let index = epoch.0.unsigned_abs() as usize;
         let colour = self.colours().map(|colours| colours.epochs[index % colours.epochs.len()]);
         colour.map_or(Style::new(), |colour| Style::new().fg(colour))
+    }
+
+    /// Returns the style of a bar that shows an ordinary quantity.
+    pub fn bar(&self) -> Style {
+        self.epoch(LeaderEpoch(0))
     }
 
     /// Returns the style of an element.

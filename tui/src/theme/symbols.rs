@@ -39,15 +39,15 @@ pub struct Symbols {
     pub up: &'static str,
     /// Descending order, or a falling value.
     pub down: &'static str,
-    /// Leader on the map.
-    pub leader: &'static str,
-    /// Follower in the ISR.
-    pub in_sync: &'static str,
+    /// Parts of a broker's bar: its leaders, its followers in sync, and its replicas out of sync.
+    pub load: [&'static str; 3],
+    /// Vote that was granted, and one that was not.
+    pub votes: [&'static str; 2],
+    /// Remaining and elapsed part of a timer.
+    pub timer: [&'static str; 2],
     /// Replica outside the ISR.
     pub out_of_sync: &'static str,
-    /// Head of a long arrow to the left.
-    pub head_left: &'static str,
-    /// Head of a long arrow to the right.
+    /// Step of a scenario that is running.
     pub head_right: &'static str,
     /// Topic whose partitions are hidden.
     pub folded: &'static str,
@@ -104,10 +104,10 @@ pub(super) static UNICODE: Symbols = Symbols {
     bullet: "●",
     up: "▲",
     down: "▼",
-    leader: "●",
-    in_sync: "○",
+    load: ["▇", "▃", "░"],
+    votes: ["●", "○"],
+    timer: ["▓", "░"],
     out_of_sync: "✕",
-    head_left: "◀",
     head_right: "▶",
     folded: "▸",
     unfolded: "▾",
@@ -164,10 +164,10 @@ pub(super) static ASCII: Symbols = Symbols {
     bullet: "*",
     up: "^",
     down: "v",
-    leader: "L",
-    in_sync: "o",
+    load: ["#", "=", "x"],
+    votes: ["*", "o"],
+    timer: ["#", "."],
     out_of_sync: "x",
-    head_left: "<",
     head_right: ">",
     folded: "+",
     unfolded: "-",

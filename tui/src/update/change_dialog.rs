@@ -24,6 +24,7 @@ use crate::change::{ChangeRequest, CommandResult, RiskLevel};
 use crate::model::msg::{Cmd, RunningCommand, TaskCommand};
 use crate::model::record_window::{LoadRequest, RecordWindow};
 use crate::model::{Model, Overlay};
+use crate::update::menu::{self, MenuChoice};
 use crate::update::text_input::edit;
 use crate::update::{action_menu, record_browser};
 
@@ -35,26 +36,27 @@ pub fn open_menu(model: &mut Model) -> Vec<Cmd> {
     // The offers are stored, so that updates of the cluster do not move entries while the user chooses one.
     match action_menu::offers(model) {
         offers if offers.is_empty() => model.notify("no actions for this row"),
-        offers => model.open(Overlay::Actions { offers, cursor: 0 }),
+        offers => {
+            // A fault has no dialog, so enter alone must not choose one.
+            let cursor = (offers[0].level != RiskLevel::Lab).then_some(0);
+            model.open(Overlay::Actions { offers, cursor })
+        }
     }
 }
 
 /// Handles a key while the menu is open.
-pub fn menu_key(model: &mut Model, key: Key, offers: Vec<ActionEntry>, cursor: usize) -> Vec<Cmd> {
-    let last = offers.len().saturating_sub(1);
-    let cursor = match key.code {
-        KeyCode::Up | KeyCode::Char('k') => cursor.saturating_sub(1),
-        KeyCode::Down | KeyCode::Char('j') => (cursor + 1).min(last),
-        KeyCode::Home | KeyCode::Char('g') => 0,
-        KeyCode::End | KeyCode::Char('G') => last,
-        KeyCode::Enter => match offers.into_iter().nth(cursor) {
-            Some(offer) => return choose(model, offer),
-            None => return Vec::new(),
-        },
-        KeyCode::Esc => return Vec::new(),
-        _ => cursor,
-    };
-    model.open(Overlay::Actions { offers, cursor })
+pub fn menu_key(
+    model: &mut Model,
+    key: Key,
+    mut offers: Vec<ActionEntry>,
+    cursor: Option<usize>,
+) -> Vec<Cmd> {
+    let titles = Vec::from_iter(offers.iter().map(|offer| offer.title.clone()));
+    match menu::key(&mut model.menu_text, key, cursor, &titles) {
+        MenuChoice::At(cursor) => model.open(Overlay::Actions { offers, cursor }),
+        MenuChoice::Taken(index) => choose(model, offers.swap_remove(index)),
+        MenuChoice::Left => Vec::new(),
+    }
 }
 
 fn choose(model: &mut Model, offer: ActionEntry) -> Vec<Cmd> {

@@ -39,7 +39,7 @@ pub fn content(model: &Model) -> DisplayedContent {
 
     content.group_list = model.screen() == Screen::Groups || model.shows_overview();
     content.sizes = shows_sizes(model, &layout);
-    content.lab = model.screen() == Screen::Lab && !model.is_temporary();
+    content.lab = model.screen() == Screen::Lab && model.settings.has_lab && !model.is_temporary();
 
     // The header counts alarms on every page. These depend on reassignments, because a replica that is being added is
     // no problem.

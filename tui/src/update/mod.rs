@@ -5,6 +5,8 @@ mod action_menu;
 mod change_dialog;
 pub mod context_switch;
 mod displayed;
+mod menu;
+mod mouse;
 mod open_record;
 pub mod overlay;
 mod overview_keys;
@@ -28,7 +30,7 @@ use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::event::Change;
 use kr_monitor::lab::Fault;
 use kr_monitor::poller::{DataRequest, PollerCommand};
-use kr_monitor::recording::input::{Key, KeyCode, Mouse, MouseAction};
+use kr_monitor::recording::input::{Key, KeyCode};
 use kr_monitor::recording::playback::RecorderUpdate;
 use kr_monitor::snapshot::{Observation, Time};
 use kr_monitor::state::ClusterState;
@@ -39,8 +41,8 @@ use crate::change::record_editor::DraftSource;
 use crate::change::{ChangeRequest, RiskLevel};
 use crate::cli_equivalent;
 use crate::commands::{self, Command, CommandAction};
+use crate::layout::Areas;
 use crate::layout::records::RecordPanes;
-use crate::layout::{self, Areas};
 use crate::model::msg::{Cmd, Msg, TaskCommand};
 use crate::model::question::TypedKey;
 use crate::model::{Model, Overlay, Page, Screen, overview};
@@ -67,6 +69,9 @@ pub fn fold(model: &mut Model, msg: Msg) -> Vec<Cmd> {
     if was_in_dialog && model.overlay.is_none() && !is_cancel {
         stray_text::expect(model);
     }
+    if model.overlay.is_none() {
+        model.menu_text.clear();
+    }
     typed_ahead::update_question(model);
     wanted
 }
@@ -75,7 +80,7 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
     match msg {
         Msg::Typed(typed) => return typed_ahead::key(model, typed),
         Msg::Key(key) => return key_pressed(model, key),
-        Msg::Mouse(mouse) => return mouse_pressed(model, mouse),
+        Msg::Mouse(mouse) => return mouse::pressed(model, mouse),
         Msg::Paste(text) if Areas::of(model).is_some() => overlay::paste(model, &text),
         Msg::Paste(_) => {}
         Msg::Resize { columns, rows } => {
@@ -147,7 +152,7 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
         ClusterUpdate::External(seen) => live_state(model).observe_external(seen),
         ClusterUpdate::Unrecorded(at, seen) => {
             model.is_stale |= matches!(model.screen(), Screen::Topics | Screen::Transactions | Screen::Acls);
-            model.is_stale |= model.shows_overview() && overview::measures_all(&model.live);
+            model.is_stale |= model.shows_overview() && overview::measures_rows(&model.live);
             live_state(model).observe_unrecorded(at, seen);
         }
     }
@@ -231,6 +236,7 @@ fn tick(model: &mut Model, now: Time) {
     if model.playback.replay.is_none() {
         live_state(model).tick(now);
     }
+    model.is_stale |= model.map.release(now);
     stray_text::tick(model);
     if model.notice.as_ref().is_some_and(|(since, _)| now.since(*since).as_secs() >= 5) {
         model.notice = None;
@@ -449,8 +455,11 @@ fn move_cursor(model: &mut Model, by: isize) {
         model.detail_top = model.detail_top.saturating_add_signed(by);
         return;
     }
-    if model.shows_overview() && overview_keys::step(model, by) {
-        return;
+    if model.shows_overview() {
+        if overview_keys::step(model, by) {
+            return;
+        }
+        model.map.hold(model.clock);
     }
 
     let cluster = model.shared_cluster_state();
@@ -477,6 +486,11 @@ fn arrived(model: &mut Model) {
 
 /// Opens the selected row. On the page of an event, opens its object.
 fn open_selected(model: &mut Model) -> Vec<Cmd> {
+    if model.is_on_foldable_row() {
+        model.toggle_row();
+        return Vec::new();
+    }
+
     let page = match model.page() {
         Page::Detail(Entity::Event(number)) => {
             model.cluster_state().event(*number).and_then(|event| Page::of_change(&event.change))
@@ -485,11 +499,6 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
         Page::Detail(Entity::Records(_)) => record_browser::selected(model).map(Page::Detail),
         Page::Detail(_) => None,
         Page::List { .. } => match model.subject().cloned() {
-            Some(Entity::Topic(name)) if model.shows_overview() => {
-                model.map.toggle(name);
-                model.rebuild();
-                return Vec::new();
-            }
             Some(Entity::Topic(name)) => Some(Page::partitions_of(&name)),
             Some(Entity::Event(number)) if model.list().row().is_some_and(|row| events::folded(row) > 0) => {
                 let batch = model.cluster_state().event(number).map(|event| event.batch);
@@ -503,13 +512,16 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
     page.map_or(Vec::new(), |page| open_subpage(model, page))
 }
 
-/// Opens a subpage, and requests the data that only this page shows.
 fn open_subpage(model: &mut Model, page: Page) -> Vec<Cmd> {
+    open_below(model, model.path.clone(), page)
+}
+
+/// Opens a page below others, and requests the data that only this page shows.
+pub fn open_below(model: &mut Model, mut path: Vec<Page>, page: Page) -> Vec<Cmd> {
     let asks = match &page {
         Page::Detail(Entity::Partition(partition)) => partition_requests(model, partition),
         _ => Vec::new(),
     };
-    let mut path = model.path.clone();
     path.push(page);
     open_pages(model, path);
     asks
@@ -537,7 +549,7 @@ fn explain(model: &mut Model) -> Vec<Cmd> {
 }
 
 fn open_partition(model: &mut Model) -> Vec<Cmd> {
-    match model.subject_partition().cloned() {
+    match model.explained_partition() {
         Some(partition) => open_subpage(model, Page::Detail(Entity::Partition(partition))),
         None => Vec::new(),
     }
@@ -549,7 +561,7 @@ fn describe_topic(model: &mut Model) -> Vec<Cmd> {
 }
 
 fn history(model: &mut Model) -> Vec<Cmd> {
-    let Some(partition) = model.subject_partition().cloned() else { return Vec::new() };
+    let Some(partition) = model.explained_partition() else { return Vec::new() };
     if *model.page() != Page::Detail(Entity::Partition(partition.clone())) {
         return open_partition(model);
     }
@@ -692,77 +704,4 @@ pub fn set_filter(model: &mut Model, text: &str) -> Result<(), String> {
         model.sortable_mut().filter_by(filter, &cluster, table);
     }
     Ok(())
-}
-
-fn mouse_pressed(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
-    if Areas::of(model).is_none() {
-        return Vec::new();
-    }
-    match mouse.what {
-        MouseAction::WheelUp | MouseAction::WheelDown => {
-            let by = if mouse.what == MouseAction::WheelUp { -3 } else { 3 };
-            if model.overlay.is_some() {
-                let code = if by < 0 { KeyCode::Up } else { KeyCode::Down };
-                return overlay::key(model, Key { code, ctrl: false, alt: false });
-            }
-            move_cursor(model, by);
-            Vec::new()
-        }
-        MouseAction::Press if model.overlay.is_none() => mouse_press(model, mouse),
-        MouseAction::Press => Vec::new(),
-    }
-}
-
-/// Handles a click: switches to a tab, focuses a pane, or selects an item. A click on the selected item opens it.
-fn mouse_press(model: &mut Model, mouse: Mouse) -> Vec<Cmd> {
-    let Some(layout) = Areas::of(model) else { return Vec::new() };
-    let is_in = |area: ratatui::layout::Rect| area.contains((mouse.column, mouse.row).into());
-
-    if is_in(layout.tabs) {
-        let tab = layout::tab_at(model, mouse.column);
-        return tab.map(|screen| run(model, CommandAction::Go(screen))).unwrap_or_default();
-    }
-    if model.lists_records() {
-        let was_selected = record_browser::click(model, mouse);
-        return if was_selected { open_selected(model) } else { Vec::new() };
-    }
-    if model.shows_one_record() {
-        open_record::click(model, mouse);
-        return Vec::new();
-    }
-    if layout.detail.is_some_and(is_in) {
-        model.in_detail = true;
-        return Vec::new();
-    }
-
-    if model.shows_overview() {
-        let clicked = overview_keys::entity_at(model, &layout, (mouse.column, mouse.row).into());
-        let previous = std::mem::replace(&mut model.picked, clicked.clone());
-        match (clicked, previous) {
-            (Some(clicked), Some(previous)) if clicked == previous => return open_selected(model),
-            // The click has selected a broker or group, or has cleared that selection.
-            (Some(_), _) | (None, Some(_)) => return Vec::new(),
-            (None, None) => {}
-        }
-    }
-
-    let rows = layout.list(model);
-    if !is_in(rows) || !matches!(model.page(), Page::List { .. }) {
-        return Vec::new();
-    }
-    model.in_detail = false;
-    click_row(model, model.list().top + usize::from(mouse.row - rows.y))
-}
-
-/// Selects the row at a position of the list, or opens it if it is already selected.
-fn click_row(model: &mut Model, position: usize) -> Vec<Cmd> {
-    if position >= model.list().rows.len() {
-        return Vec::new();
-    }
-    if position == model.list().position {
-        return open_selected(model);
-    }
-    let by = position as isize - model.list().position as isize;
-    move_cursor(model, by);
-    Vec::new()
 }

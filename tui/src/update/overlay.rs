@@ -1,20 +1,18 @@
 //! Handles keys while an overlay covers the page: help, palette, filter, column selection, log of requests and
 //! confirmation.
 
-use std::sync::Arc;
-
-use kr_client::admin::TopicPartition;
 use kr_monitor::event::scope::Scope;
 use kr_monitor::recording::input::{Key, KeyCode};
 use kr_monitor::recording::playback::PlaybackRequest;
-use kr_wire::ids::{NodeId, PartitionId};
 
-use crate::commands::{COMMANDS, Command, CommandAction};
+use crate::commands::palette::{self, PaletteEntry};
+use crate::commands::{Command, CommandAction};
 use crate::model::export_format::ExportFormat;
 use crate::model::msg::Cmd;
 use crate::model::record_window::RecordWindow;
 use crate::model::{Model, Overlay, Page, Screen};
-use crate::tables::{Entity, RecordSource};
+use crate::tables::{Column, Entity, RecordSource};
+use crate::update::menu::{self, MenuChoice};
 use crate::update::text_input::scrolled;
 use crate::update::{
     self, change_dialog, context_switch, record_browser, record_editor, record_windows, stray_text,
@@ -62,7 +60,7 @@ pub fn key(model: &mut Model, key: Key) -> Vec<Cmd> {
         }
         Overlay::Record(window) => return record_windows::key(model, key, window),
         Overlay::Contexts(picker) => return context_switch::key(model, key, picker),
-        Overlay::Sort { .. } | Overlay::Columns { .. } if is_letter('q') => {
+        Overlay::Sort { .. } | Overlay::Columns { .. } if is_letter('q') && model.menu_text.is_empty() => {
             model.overlay = Some(overlay);
             return update::run(model, CommandAction::Quit);
         }
@@ -157,60 +155,49 @@ fn filter_key(model: &mut Model, key: Key, mut input: String) {
 
 fn sort_key(model: &mut Model, key: Key, cursor: usize) {
     let columns = model.sortable().0.columns;
-    match menu_choice(key, cursor, columns.len()) {
-        MenuChoice::At(cursor) => model.overlay = Some(Overlay::Sort { cursor }),
-        MenuChoice::Taken => {
-            let id = columns[cursor.min(columns.len() - 1)].id;
-            let list = model.sortable_mut();
-            let largest_first = match list.sort {
-                Some((now, largest_first)) if now == id => !largest_first,
-                _ => columns[cursor.min(columns.len() - 1)].is_right,
-            };
-            list.sort = Some((id, largest_first));
-            model.rebuild();
-        }
+    match column_choice(model, key, cursor, columns) {
+        MenuChoice::At(chosen) => model.overlay = Some(Overlay::Sort { cursor: chosen.unwrap_or(cursor) }),
+        MenuChoice::Taken(index) => sort_by(model, &columns[index]),
         MenuChoice::Left => {}
     }
 }
 
+/// Sorts the list of the page by a column, or reverses that order. Numbers begin with the largest.
+pub fn sort_by(model: &mut Model, column: &Column) {
+    let list = model.sortable_mut();
+    let largest_first = match list.sort {
+        Some((now, largest_first)) if now == column.id => !largest_first,
+        _ => column.is_right,
+    };
+    list.sort = Some((column.id, largest_first));
+    model.rebuild();
+}
+
 fn columns_key(model: &mut Model, key: Key, cursor: usize) {
     let columns = model.screen().table().columns;
-    let is_toggle = matches!(key.code, KeyCode::Char(' ') | KeyCode::Enter);
-    if is_toggle {
-        let id = columns[cursor.min(columns.len() - 1)].id;
-        let list = model.list_mut();
-        let is_last = list.hidden.len() + 1 == columns.len();
-        if !list.hidden.remove(id) && !is_last {
-            list.hidden.insert(id);
+    let key = if key.code == KeyCode::Char(' ') { Key { code: KeyCode::Enter, ..key } } else { key };
+    let cursor = match column_choice(model, key, cursor, columns) {
+        MenuChoice::At(chosen) => chosen.unwrap_or(cursor),
+        MenuChoice::Taken(index) => {
+            let list = model.list_mut();
+            let is_last = list.hidden.len() + 1 == columns.len();
+            if !list.hidden.remove(columns[index].id) && !is_last {
+                list.hidden.insert(columns[index].id);
+            }
+            index
         }
-        model.overlay = Some(Overlay::Columns { cursor });
-        return;
-    }
-    if let MenuChoice::At(cursor) = menu_choice(key, cursor, columns.len()) {
-        model.overlay = Some(Overlay::Columns { cursor });
-    }
+        MenuChoice::Left => return,
+    };
+    model.overlay = Some(Overlay::Columns { cursor });
 }
 
-enum MenuChoice {
-    At(usize),
-    Taken,
-    Left,
-}
-
-fn menu_choice(key: Key, cursor: usize, count: usize) -> MenuChoice {
-    match key.code {
-        KeyCode::Up | KeyCode::Char('k') => MenuChoice::At(cursor.saturating_sub(1)),
-        KeyCode::Down | KeyCode::Char('j') => MenuChoice::At((cursor + 1).min(count.saturating_sub(1))),
-        KeyCode::Home => MenuChoice::At(0),
-        KeyCode::End => MenuChoice::At(count.saturating_sub(1)),
-        KeyCode::Enter => MenuChoice::Taken,
-        KeyCode::Esc => MenuChoice::Left,
-        _ => MenuChoice::At(cursor),
-    }
+fn column_choice(model: &mut Model, key: Key, cursor: usize, columns: &[Column]) -> MenuChoice {
+    let entries = columns.iter().map(|column| format!("{} {} {}", column.title, column.id, column.about));
+    menu::key(&mut model.menu_text, key, Some(cursor), &Vec::from_iter(entries))
 }
 
 fn palette_key(model: &mut Model, key: Key, mut input: String, cursor: usize) -> Vec<Cmd> {
-    let count = matching_commands(model, &input).len();
+    let count = palette::entries(model, &input).len();
     let cursor = match key.code {
         KeyCode::Esc => return Vec::new(),
         KeyCode::Enter => return chosen(model, &input, cursor),
@@ -228,38 +215,32 @@ fn chosen(model: &mut Model, input: &str, cursor: usize) -> Vec<Cmd> {
     if let Some(("ctx" | "context", name)) = input.trim().split_once(' ') {
         return context_switch::open(model, Some(name.trim()));
     }
-    if let Some(page) = jump(input) {
-        if let Some(missing) = missing(model, &page) {
-            return not_found(model, input, missing);
+    match palette::entries(model, input).into_iter().nth(cursor) {
+        Some(PaletteEntry::Object { page, .. }) => open_object(model, page),
+        Some(PaletteEntry::Command(command)) if (command.is_possible)(model) => {
+            update::run_command(model, command)
         }
-        let screen = match &page {
-            Page::List { screen, .. } => *screen,
-            Page::Detail(Entity::Broker(_) | Entity::Voter(_)) => Screen::Brokers,
-            Page::Detail(Entity::Group(_)) => Screen::Groups,
-            Page::Detail(Entity::Records(_)) => Screen::Topics,
-            Page::Detail(_) => Screen::Partitions,
-        };
-        let parent = match &page {
-            Page::List { .. } => Page::whole(Screen::Topics),
-            Page::Detail(_) => Page::whole(screen),
-        };
-        update::open_pages(model, vec![parent, page]);
-        return Vec::new();
-    }
-    match matching_commands(model, input).get(cursor) {
-        Some(command) if (command.is_possible)(model) => update::run_command(model, command),
-        Some(command) => not_found(model, input, format!("{} {}", command.name, requirement(command))),
-        None => not_found(model, input, explain_no_match(input)),
+        Some(PaletteEntry::Command(command)) => {
+            not_found(model, input, format!("{} {}", command.name, requirement(command)))
+        }
+        // The list of such objects may not be loaded yet.
+        None => match palette::jump(input).map(|page| (missing(model, &page), page)) {
+            Some((None, page)) => open_object(model, page),
+            Some((Some(why), _)) => not_found(model, input, why),
+            None => not_found(model, input, palette::explain_no_match(input)),
+        },
     }
 }
 
-/// Describes an input of the palette that matches no command.
-pub fn explain_no_match(input: &str) -> String {
-    let input = input.trim();
-    if jump(input).is_some() || matches!(input.split_once(' '), Some(("ctx" | "context", _))) {
-        return format!("enter opens {input}");
-    }
-    format!("no command \"{input}\"")
+/// Opens the page of an object below the list of its kind.
+fn open_object(model: &mut Model, page: Page) -> Vec<Cmd> {
+    let screen = match &page {
+        Page::List { .. } | Page::Detail(Entity::Records(_)) => Screen::Topics,
+        Page::Detail(Entity::Broker(_) | Entity::Voter(_)) => Screen::Brokers,
+        Page::Detail(Entity::Group(_)) => Screen::Groups,
+        Page::Detail(_) => Screen::Partitions,
+    };
+    update::open_below(model, vec![Page::whole(screen)], page)
 }
 
 /// Returns the advice for a command that is not available.
@@ -285,44 +266,6 @@ fn not_found(model: &mut Model, input: &str, why: String) -> Vec<Cmd> {
     model.open(Overlay::Palette { input: input.to_owned(), cursor: 0 })
 }
 
-/// Returns the commands whose name or title contains the typed letters in order, best match first. Those that are not
-/// available are listed if they contain the input, so that users can find them and no similar command runs instead.
-pub fn matching_commands(model: &Model, input: &str) -> Vec<&'static Command> {
-    let wanted = match input.trim() {
-        // These quit in vi and k9s.
-        "q" | "q!" => "quit".to_owned(),
-        other => other.to_lowercase(),
-    };
-    let ranked = |command: &'static Command| {
-        let distance = distance(command, &wanted)?;
-        let is_possible = (command.is_possible)(model);
-        let is_listed = is_possible || (!wanted.is_empty() && distance < SCATTERED);
-        is_listed.then_some(((command.name != wanted, distance, !is_possible), command))
-    };
-
-    let mut found: Vec<_> = COMMANDS.iter().filter_map(ranked).collect();
-    found.sort_by_key(|(rank, _)| *rank);
-    found.into_iter().map(|(_, command)| command).collect()
-}
-
-/// Distance of a command whose name contains the typed letters with others in between.
-const SCATTERED: usize = 3;
-
-/// Edit distance between a command and the input; `None` if they are unrelated.
-fn distance(command: &Command, wanted: &str) -> Option<usize> {
-    if command.name.starts_with(wanted) {
-        return Some(0);
-    }
-    if command.name.contains(wanted) {
-        return Some(1);
-    }
-    if command.title.to_lowercase().contains(wanted) {
-        return Some(2);
-    }
-    let mut letters = command.name.chars();
-    wanted.chars().all(|letter| letters.any(|other| other == letter)).then_some(SCATTERED)
-}
-
 /// Returns the reason why the page does not exist, or `None` if it exists or that is still unknown.
 fn missing(model: &Model, page: &Page) -> Option<String> {
     let state = model.cluster_state();
@@ -340,8 +283,7 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
         Page::List { scope: Some(Scope::Topic(name)), .. }
         | Page::Detail(Entity::Records(RecordSource { topic: name, .. })) => {
             let is_missing = are_topics_loaded && state.topic(name).is_none();
-            let hint = similar_topics_hint(model, name);
-            is_missing.then(|| not_found(format!("topic {name}{hint}"), hidden.topics.is_some()))
+            is_missing.then(|| not_found(format!("topic {name}"), hidden.topics.is_some()))
         }
         Page::Detail(Entity::Partition(partition)) => {
             let is_missing = are_topics_loaded && state.partition(partition).is_none();
@@ -358,29 +300,4 @@ fn missing(model: &Model, page: &Page) -> Option<String> {
         }
         _ => None,
     }
-}
-
-/// Formats the first topics that contain a name as `; similar: a, b`. Empty if there are none.
-fn similar_topics_hint(model: &Model, name: &str) -> String {
-    let names = model.cluster_state().topics.iter().map(|topic| &*topic.columns.name);
-    let similar: Vec<&str> = names.filter(|known| known.contains(name)).take(3).collect();
-    if similar.is_empty() { String::new() } else { format!("; similar: {}", similar.join(", ")) }
-}
-
-/// Parses the name of an object, such as `topic orders`, `records orders`, `partition orders-7`, `broker 3` or `group billing`.
-fn jump(input: &str) -> Option<Page> {
-    let (kind, name) = input.trim().split_once(' ')?;
-    let name = name.trim();
-    Some(match kind {
-        "topic" => Page::List { screen: Screen::Partitions, scope: Some(Scope::Topic(Arc::from(name))) },
-        "records" => Page::Detail(Entity::Records(RecordSource::new(Arc::from(name), None))),
-        "broker" => Page::Detail(Entity::Broker(NodeId(name.parse().ok()?))),
-        "group" => Page::Detail(Entity::Group(Arc::from(name))),
-        "partition" => {
-            let (topic, number) = name.rsplit_once(['-', ' ', ':'])?;
-            let number = PartitionId(number.parse().ok()?);
-            Page::Detail(Entity::Partition(TopicPartition::new(topic, number)))
-        }
-        _ => return None,
-    })
 }

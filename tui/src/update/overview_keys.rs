@@ -3,7 +3,7 @@
 use ratatui::layout::Position;
 
 use crate::layout::Areas;
-use crate::layout::map::{self, ColumnKind, MapColumns};
+use crate::layout::brokers::BrokerCells;
 use crate::model::Model;
 use crate::tables::Entity;
 use crate::tables::groups::{self, GROUPS};
@@ -36,22 +36,16 @@ pub fn step(model: &mut Model, by: isize) -> bool {
     true
 }
 
-/// Returns the group, or the broker of the heading, at a position of the screen.
+/// Returns the group, or the broker, at a position of the screen.
 pub fn entity_at(model: &Model, layout: &Areas, position: Position) -> Option<Entity> {
     let panes = &layout.overview;
     let groups = panes.group_rows();
     if groups.contains(position) {
         return worst_groups(model, groups.height).into_iter().nth(usize::from(position.y - groups.y));
     }
-    if position.y >= map::rows(model, panes.map).y {
-        return None;
-    }
 
-    let columns = MapColumns::new(model, panes.map);
-    match columns.brokers.iter().find(|column| column.area.contains(position))?.kind {
-        ColumnKind::Broker(id) => Some(Entity::Broker(id)),
-        ColumnKind::Rack(_) | ColumnKind::Rest => None,
-    }
+    let cells = BrokerCells::new(model, panes.brokers).shown;
+    cells.iter().find(|(_, cell)| cell.contains(position)).map(|(load, _)| Entity::Broker(load.id))
 }
 
 /// Ends the selection of an object that is no longer shown, so that no key acts on it.

@@ -9,8 +9,6 @@ use crate::layout::Areas;
 use crate::model::{Model, Overlay, Page, Screen, overview};
 use crate::tables::{Entity, TransactionKey, topics};
 
-/// Maximum number of groups whose lag the page of a topic requests.
-pub const READERS_MAX: usize = 30;
 /// Number of groups whose lag the overview requests.
 const OVERVIEW_GROUPS: u16 = 20;
 
@@ -36,7 +34,9 @@ pub fn add(model: &Model, layout: &Areas, shown: &mut DisplayedContent) {
             }
             shown.configured = Some(topic.clone());
             shown.readers = true;
-            shown.groups.extend(model.live.unrecorded.readers_of(topic).iter().take(READERS_MAX).cloned());
+            shown
+                .groups
+                .extend(model.live.unrecorded.readers_of(topic).iter().take(topics::READERS_MAX).cloned());
         }
         Some(Entity::Broker(id) | Entity::Voter(id)) if has_detail => {
             shown.failure_effect = model.live.broker(*id).is_some();
@@ -60,6 +60,7 @@ fn add_overview(model: &Model, shown: &mut DisplayedContent) {
         shown.measured = overview::measured_topics(&model.live);
     } else if overview::measures_rows(&model.live) {
         shown.measured = shown.topics.clone();
+        shown.measures_all = true;
     }
     shown.measures_sum = true;
     shown.move_sizes = !model.live.reassignments().is_empty();

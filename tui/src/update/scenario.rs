@@ -9,8 +9,7 @@ use kr_monitor::lab::scenario::{ScenarioId, StepState};
 use kr_monitor::poller::displayed::DisplayedContent;
 use kr_text::shell::option;
 
-use super::action_menu::{self, SHOWS_THE_PAST};
-use crate::change::RiskLevel;
+use super::action_menu::SHOWS_THE_PAST;
 use crate::commands::ScenarioAction;
 use crate::model::msg::Cmd;
 use crate::model::scenario::{
@@ -18,10 +17,13 @@ use crate::model::scenario::{
 };
 use crate::model::{Model, Page, Screen, Settings};
 
-/// Starts a scenario, if faults are allowed.
+/// Starts a scenario.
 pub fn start(model: &mut Model, id: ScenarioId) -> Vec<Cmd> {
-    if let Some(obstacle) = action_menu::forbidden(model, RiskLevel::Lab) {
-        return model.notify(obstacle);
+    if model.playback.replay.is_some() {
+        return model.notify("this is a recording: `kr tui` plays scenarios");
+    }
+    if model.frozen.is_some() {
+        return model.notify(SHOWS_THE_PAST);
     }
     model.notice = None;
 

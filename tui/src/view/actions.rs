@@ -12,17 +12,24 @@ use super::widgets::{self, input_line, paragraph, window};
 use crate::change::dialog::{ActionEntry, ChangeProgress, Dialog};
 use crate::change::record_editor::RecordEditor;
 use crate::change::{ChangeRequest, ChangeReview, RiskLevel};
-use crate::model::Model;
+use crate::model::{Model, is_menu_word};
 use crate::theme::{Theme, Tone};
 
 /// Columns of the top border that a title cannot use.
 const TITLE_MARGIN: usize = 6;
 
+/// Returns the title of a menu with the text that was typed in it.
+pub fn menu_title(model: &Model, title: &str) -> String {
+    if is_menu_word(&model.menu_text) { format!("{title}: {}", model.menu_text) } else { title.to_owned() }
+}
+
 /// Draws the actions for the selected row.
-pub fn menu(frame: &mut Frame<'_>, theme: Theme, offers: &[ActionEntry], cursor: usize) {
+pub fn menu(frame: &mut Frame<'_>, model: &Model, offers: &[ActionEntry], cursor: Option<usize>) {
+    let theme = model.theme;
     let width = frame.area().width.saturating_sub(4).min(96);
-    let area =
-        window(frame, theme, (width, offers.len() as u16 + 2), "Actions", "enter continues, esc closes");
+    let hint =
+        if cursor.is_some() { "enter continues, esc closes" } else { "type or select an action, esc closes" };
+    let area = window(frame, theme, (width, offers.len() as u16 + 2), &menu_title(model, "Actions"), hint);
     let line = |offer: &ActionEntry| {
         let sign = format!("{:<10}", offer.level.sign());
         let tone = if offer.level == RiskLevel::Deletion { Tone::Bad } else { Tone::Note };
@@ -33,7 +40,11 @@ pub fn menu(frame: &mut Frame<'_>, theme: Theme, offers: &[ActionEntry], cursor:
             None => theme.span(sign, tone) + theme.plain(&offer.title),
         }
     };
-    widgets::menu(frame, theme, area, offers.iter().map(line).collect(), cursor);
+    let lines = offers.iter().map(line).collect();
+    match cursor {
+        Some(cursor) => widgets::menu(frame, theme, area, lines, cursor),
+        None => paragraph(frame, theme, area, lines, 0),
+    }
 }
 
 /// Draws the dialog of a change.

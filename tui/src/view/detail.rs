@@ -28,6 +28,10 @@ use crate::theme::{Part, Tone};
 /// Draws the details of an object, as a page or beside a list.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, entity: &Entity, area: Rect) {
     let theme = model.theme;
+    let area = match entity {
+        Entity::Partition(name) => super::replicas::draw_log(frame, model, name, area),
+        _ => area,
+    };
     let width = area.inner(PANE_MARGIN).width;
     let (title, lines) = match entity {
         Entity::Topic(name) => return super::topic::draw(frame, model, name, area),

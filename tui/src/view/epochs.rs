@@ -147,7 +147,7 @@ fn note(model: &Model) -> Span<'static> {
         return Span::default();
     }
     if cluster.is_quorum_lost() {
-        return theme.span("the quorum is lost !", Tone::Bad);
+        return theme.span("the quorum does not answer !", Tone::Bad);
     }
     let Some(seen) = cluster.quorum.as_ref().filter(|seen| seen.value.is_ok()) else {
         return zookeeper_note(model);
@@ -161,7 +161,9 @@ fn note(model: &Model) -> Span<'static> {
         return theme.dim("the state of the voters is unknown");
     };
     match margin.can_fail() {
-        None => theme.span("the quorum has no majority !", Tone::Bad),
+        None if cluster.has_lost_majority() => theme.span("the quorum has no majority !", Tone::Bad),
+        None => theme
+            .span(format!("only {} of {} voters are in sync !", margin.current(), margin.voters), Tone::Warn),
         // One or two voters never tolerate a failure, so that is not an alarm.
         Some(0) if margin.lost.is_empty() => theme.dim(margin.describe()),
         Some(0) => theme.span("one more failure stops the quorum !", Tone::Warn),

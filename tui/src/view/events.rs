@@ -6,6 +6,7 @@ use ratatui::layout::Rect;
 use super::list::{cell, heading};
 use super::widgets::{DataTable, Pane};
 use crate::model::Model;
+use crate::model::incident::Incident;
 use crate::tables::events::{self, EVENTS, EXPANDS};
 use crate::tables::{RowId, notable_events};
 
@@ -16,7 +17,12 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let room = usize::from(inner.height.saturating_sub(1).max(1));
     let cluster = model.cluster_state();
     let (newest, if_empty) = if model.shows_overview() {
-        (notable_events::newest(cluster, room), "no notable events")
+        let incident = Incident::latest(cluster);
+        let others = notable_events::groups(cluster).filter(|group| !incident.tells(group));
+        (
+            events::newest(others, room),
+            if incident.steps.is_empty() { "no notable events" } else { "no other events" },
+        )
     } else {
         (events::newest(cluster.event_groups.iter().rev(), room), "no events since kr started")
     };

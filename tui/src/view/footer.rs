@@ -91,7 +91,7 @@ fn deserves_room(model: &Model, command: &Command) -> bool {
 /// Returns the keys of the page with their hints, as far as they fit.
 fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     // In the Lab, only its own keys are shown, because there is little room.
-    let has_lab_keys = !model.settings.is_read_only || model.is_temporary();
+    let has_lab_keys = (model.settings.has_lab && !model.settings.is_read_only) || model.is_temporary();
     let is_lab = matches!(model.page(), Page::List { screen: Screen::Lab, .. }) && has_lab_keys;
     let is_here = |command: &&Command| {
         !is_lab
@@ -111,14 +111,14 @@ fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     let width = |shown: &[(&str, &str)]| -> usize {
         shown.iter().map(|(key, hint)| key.len() + hint.len() + 3).sum()
     };
-    // The last two hints must remain, because they explain how to get help and how to quit.
-    while width(&shown) > usize::from(area.width) && shown.len() > 2 {
-        shown.remove(shown.len() - 3);
+    // The last hints must remain, because they explain how to find anything, how to get help and how to quit.
+    let mut kept = 2;
+    if !is_lab {
+        shown.insert(shown.len().saturating_sub(kept), (":", "go to"));
+        kept += 1;
     }
-    let palette = (":", "commands");
-    if width(&shown) + width(&[palette]) <= usize::from(area.width) {
-        shown.insert(shown.len().saturating_sub(2), palette);
+    while width(&shown) > usize::from(area.width) && shown.len() > kept {
+        shown.remove(shown.len() - kept - 1);
     }
-
     shown
 }

@@ -5,7 +5,7 @@ use kr_monitor::lab::report::Report;
 use kr_monitor::lab::scenario::ScenarioId;
 use kr_monitor::state::tally::Tally;
 use ratatui::Frame;
-use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::layout::{Constraint, Layout, Margin, Rect};
 use ratatui::text::Line;
 
 use super::list;
@@ -19,11 +19,26 @@ use crate::theme::{Part, Theme, Tone};
 
 /// Draws the page.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
+    if !model.settings.has_lab {
+        return without_dev_cluster(frame, model.theme, area);
+    }
+
     let panes = layout::lab(model, area);
     scenarios(frame, model.theme, panes.scenarios);
     nodes(frame, model, panes.nodes);
     draw_effects(frame, model, panes.consequences);
     probe(frame, model, panes.probe);
+}
+
+/// Draws the scenarios alone. Single faults need a dev cluster.
+fn without_dev_cluster(frame: &mut Frame<'_>, theme: Theme, area: Rect) {
+    let height = (ScenarioId::ALL.len() as u16 + 2).min(area.height);
+    scenarios(frame, theme, Rect { height, ..area });
+
+    let text = "Each scenario plays on a temporary cluster on this machine, and does not touch yours. To inject single \
+                faults, start a cluster with `kr dev up -d`, and open that.";
+    let rest = layout::below(area, height + 1).inner(Margin::new(2, 0));
+    paragraph(frame, theme, rest, wrap(theme.dim(text), rest.width, 0), 0);
 }
 
 /// Draws the scenarios with their keys: in a pane, or by their short names in one or two lines.

@@ -7,15 +7,15 @@ use kr_monitor::state::health::{Counts, Health};
 use kr_monitor::state::tally::Tally;
 use kr_text::count::counted;
 use ratatui::Frame;
-use ratatui::layout::Rect;
+use ratatui::layout::{Position, Rect};
 use ratatui::text::{Line, Span};
 
 use super::text::{changed, outdated, wrap};
 use super::unrecorded;
 use super::widgets::{DataTable, Heading, Pane, fitting_columns, paragraph};
-use crate::layout::{self, PANE_MARGIN};
+use crate::layout::{self, Areas, PANE_MARGIN};
 use crate::model::page_age::page_age;
-use crate::model::{Model, Screen, overview};
+use crate::model::{Model, Page, Screen, overview};
 use crate::tables::measure::Measure;
 use crate::tables::{Column, Field, RowId};
 use crate::theme::{Part, Tone};
@@ -82,14 +82,44 @@ pub fn sort_arrow(model: &Model, column: &Column) -> Option<&'static str> {
 /// Draws the list of the page in a pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
     let list = model.list();
-    let inner = layout::below(area.inner(PANE_MARGIN), layout::list_head_rows(model));
+    let inner = table_area(model, area);
+    let (table, _) = visible_table(model, inner);
+
+    // On the overview, a broker or group may be selected instead of a row of the list.
+    let has_selection = model.subject() == list.cursor.as_ref();
+    let is_focused = has_selection && !model.in_detail && model.overlay.is_none();
+    let hint = list.out_of_sight(usize::from(inner.height.saturating_sub(1)));
+    pane.remark(internal_topics(model)).hint(hint).focused(is_focused).draw(frame, area);
+    table.selected(has_selection.then_some(list.position)).focused(is_focused).draw(frame, inner);
+}
+
+/// Returns the column whose heading is at a position, if the page is a list that can be sorted.
+pub fn column_at(model: &Model, layout: &Areas, position: Position) -> Option<&'static Column> {
+    let inner = table_area(model, layout.main);
+    let has_headings =
+        matches!(model.page(), Page::List { screen, .. } if !matches!(screen, Screen::Pulse | Screen::Lab));
+    if !has_headings || !inner.contains(position) || position.y != inner.y {
+        return None;
+    }
+
+    let (table, columns) = visible_table(model, inner);
+    let marks = usize::from(!model.list().marks.is_empty());
+    columns.get(table.column_at(position.x - inner.x, inner.width)?.checked_sub(marks)?).copied()
+}
+
+fn table_area(model: &Model, pane: Rect) -> Rect {
+    layout::below(pane.inner(PANE_MARGIN), layout::list_head_rows(model))
+}
+
+/// Returns the table of the visible rows, and its columns. Marks have a column before those as soon as there is one.
+fn visible_table(model: &Model, area: Rect) -> (DataTable, Vec<&'static Column>) {
+    let list = model.list();
     // The first row has the headings.
-    let height = usize::from(inner.height.saturating_sub(1));
+    let height = usize::from(area.height.saturating_sub(1));
     let top = list.top.min(list.rows.len().saturating_sub(1));
 
-    // Marks have a column of their own as soon as there is one.
     let has_marks = !list.marks.is_empty();
-    let (columns, mut headings) = visible_columns(model, inner.width);
+    let (columns, mut headings) = visible_columns(model, area.width);
     if has_marks {
         headings.insert(0, Heading::left(" "));
     }
@@ -97,18 +127,12 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, pane: Pane, area: Rect) {
         let mark = has_marks.then(|| mark_cell(model, *row));
         mark.into_iter().chain(columns.iter().map(|column| cell(model, column, *row))).collect()
     };
-    let rows = list.rows.iter().skip(top).take(height).map(cells).collect();
 
-    // On the overview, a broker or group may be selected instead of a row of the list.
-    let has_selection = model.subject() == list.cursor.as_ref();
-    let is_focused = has_selection && !model.in_detail && model.overlay.is_none();
+    let rows = list.rows.iter().skip(top).take(height).map(cells).collect();
     let table = DataTable::new(model.theme, headings, rows)
-        .abbreviated(Health::UnderReplicated.label(), "URP !", inner.width)
-        .scrolled(top, list.rows.len())
-        .selected(has_selection.then_some(list.position))
-        .focused(is_focused);
-    pane.remark(internal_topics(model)).hint(list.out_of_sight(height)).focused(is_focused).draw(frame, area);
-    table.draw(frame, inner);
+        .abbreviated(Health::UnderReplicated.label(), "URP !", area.width)
+        .scrolled(top, list.rows.len());
+    (table, columns)
 }
 
 /// Returns the columns that are not hidden and fit into the width, and their headings.
@@ -147,7 +171,11 @@ pub fn internal_topics(model: &Model) -> Line<'static> {
     let summaries: Vec<_> = list.folded_topics.iter().filter_map(|index| cluster.summary(*index)).collect();
     let counts: Counts = summaries.iter().map(|summary| summary.counts).sum();
     let worst = summaries.iter().map(|summary| summary.worst()).max().unwrap_or(Health::Well);
-    let of_all = |count: usize| format!("{count} of {} {}", counts.partitions, worst.label());
+    // The verdict of the overview has the numbers of all partitions.
+    let of_all = |count: usize| match model.shows_overview() {
+        true => worst.label().to_owned(),
+        false => format!("{count} of {} {}", counts.partitions, worst.label()),
+    };
     let state = match worst {
         Health::Offline => theme.span(of_all(counts.offline), Tone::Bad),
         Health::UnderMin => theme.span(of_all(counts.under_min), Tone::Bad),

@@ -5,6 +5,7 @@
 
 mod acl;
 mod actions;
+mod brokers;
 mod causes;
 mod connection;
 mod contexts;
@@ -47,6 +48,7 @@ use ratatui::{Frame, Terminal};
 use crate::layout::{self, Areas};
 use crate::model::{Model, Page, Screen};
 use crate::tables::Entity;
+pub use list::column_at;
 use widgets::Pane;
 
 /// Draws a frame.

@@ -7,16 +7,16 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 use ratatui::widgets::Clear;
 
-use super::text::{section, wrap};
+use super::text::{columns_of, section, shorten_middle, wrap};
 use super::widgets::{DataTable, Heading, input_line, menu, paragraph, window};
 use super::{actions, causes, contexts, list, records};
+use crate::commands::palette::{self, PaletteEntry};
 use crate::commands::{COMMANDS, Command, CommandRisk};
 use crate::layout::below;
 use crate::model::export_format::ExportFormat;
 use crate::model::{Model, Overlay};
 use crate::tables::Column;
 use crate::theme::{Part, Theme, Tone};
-use crate::update::overlay;
 
 /// Draws the current overlay, if any.
 pub fn draw(frame: &mut Frame<'_>, model: &Model) {
@@ -37,7 +37,7 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model) {
         Some(Overlay::Calls { back }) => calls(frame, model, *back),
         Some(Overlay::Export) => export(frame, model),
         Some(Overlay::Recording) => recording(frame, model),
-        Some(Overlay::Actions { offers, cursor }) => actions::menu(frame, theme, offers, *cursor),
+        Some(Overlay::Actions { offers, cursor }) => actions::menu(frame, model, offers, *cursor),
         Some(Overlay::Form(form)) => super::form::draw(frame, model, form),
         Some(Overlay::Change(dialog)) => actions::dialog(frame, model, dialog),
     }
@@ -86,25 +86,36 @@ fn keys(model: &Model, command: &Command) -> String {
 
 fn palette(frame: &mut Frame<'_>, model: &Model, input: &str, cursor: usize) {
     let theme = model.theme;
-    let area = window(frame, theme, (96, 21), "Commands", "enter runs, esc closes");
+    let area = window(frame, theme, (96, 21), "Go to", "enter opens or runs, esc closes");
     let mut line = input_line(theme, ": ", input, area.width);
     if input.is_empty() {
-        line.push_span(theme.dim("a command, or topic|records|group|partition|broker|ctx NAME"));
+        line.push_span(theme.dim("a topic, partition, group, broker or command; records|ctx NAME"));
     }
     paragraph(frame, theme, Rect { height: 1, ..area }, vec![line], 0);
-    let found = overlay::matching_commands(model, input);
-    let lines = found.iter().map(|command| {
-        let name = format!("{:<16} ", command.name);
-        if !(command.is_possible)(model) {
-            return theme.dim(name) + theme.dim(format!("{:<9} {}", "not here", command.title));
+
+    let found = palette::entries(model, input);
+    let name_width = |entry: &PaletteEntry| match entry {
+        PaletteEntry::Object { name, .. } => columns_of(name),
+        PaletteEntry::Command(_) => 0,
+    };
+    let width = found.iter().map(name_width).fold(16, usize::max).min(usize::from(area.width * 2 / 3));
+    let line = |entry: &PaletteEntry| match entry {
+        PaletteEntry::Object { name, about, .. } => {
+            let name = shorten_middle(name, width as u16, theme.symbols().cut);
+            theme.span(format!("{name:width$} "), Part::Head) + theme.plain(about)
         }
-        theme.span(name, Part::Key)
-            + theme.dim(format!("{:<9} ", command.keys_on(model).next().unwrap_or_default()))
-            + theme.plain(command.title)
-    });
-    menu(frame, theme, below(area, 1), lines.collect(), cursor);
+        PaletteEntry::Command(command) if !(command.is_possible)(model) => {
+            theme.line(format!("{:width$} {:<9} {}", command.name, "not here", command.title), Tone::Dim)
+        }
+        PaletteEntry::Command(command) => {
+            theme.span(format!("{:width$} ", command.name), Part::Key)
+                + theme.dim(format!("{:<9} ", command.keys_on(model).next().unwrap_or_default()))
+                + theme.plain(command.title)
+        }
+    };
+    menu(frame, theme, below(area, 1), found.iter().map(line).collect(), cursor);
     if found.is_empty() {
-        frame.render_widget(theme.dim(overlay::explain_no_match(input)), below(area, 1));
+        frame.render_widget(theme.dim(palette::explain_no_match(input)), below(area, 1));
     }
 }
 
@@ -127,11 +138,12 @@ fn columns(frame: &mut Frame<'_>, model: &Model, cursor: usize, is_choice: bool)
     let theme = model.theme;
     let columns = model.sortable().0.columns;
     let (title, close) = if is_choice {
-        ("Columns", "space shows or hides, esc closes")
+        ("Columns", "type a name; space shows or hides, esc closes")
     } else {
-        ("Sort by", "enter sorts or reverses the order, esc closes")
+        ("Sort by", "type a name; enter sorts or reverses, esc closes")
     };
-    let area = window(frame, theme, (84, columns.len() as u16 + 2), title, close);
+    let area =
+        window(frame, theme, (84, columns.len() as u16 + 2), &actions::menu_title(model, title), close);
 
     let line = |column: &Column| {
         let sign = match (is_choice, model.list().hidden.contains(column.id)) {

@@ -1,4 +1,4 @@
-//! Overview page with the verdict, the map of leaders and ISRs, the controller and the worst groups.
+//! Overview page with the verdict, the brokers, the controller, the topics and the worst groups.
 
 use kr_monitor::format;
 use kr_monitor::snapshot::HiddenLists;
@@ -8,7 +8,7 @@ use ratatui::layout::Rect;
 use ratatui::text::Line;
 
 use super::widgets::{DataTable, Pane, paragraph};
-use super::{epochs, list, map, reassignment, text, verdict};
+use super::{brokers, epochs, list, map, reassignment, text, verdict};
 use crate::layout::overview::OverviewPanes;
 use crate::model::Model;
 use crate::tables::groups::{self, GROUPS};
@@ -33,6 +33,9 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, panes: &OverviewPanes) {
     verdict::draw(frame, model, panes.verdict);
     if !panes.reassignment.is_empty() {
         reassignment::draw(frame, model, panes.reassignment);
+    }
+    if !panes.brokers.is_empty() {
+        brokers::draw(frame, model, panes.brokers);
     }
     map::draw(frame, model, panes.map);
     if !panes.controller.is_empty() {

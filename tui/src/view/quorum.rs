@@ -175,7 +175,8 @@ pub fn margin(model: &Model) -> Line<'static> {
     }
 
     let verdict = match margin.can_fail() {
-        None => theme.span("no majority !", Tone::Bad),
+        None if cluster.has_lost_majority() => theme.span("no majority !", Tone::Bad),
+        None => theme.span("commits wait for the others !", Tone::Warn),
         // One or two voters never tolerate a failure, so that is not an alarm.
         Some(0) if margin.lost.is_empty() => theme.span(margin.describe(), Tone::Note),
         Some(0) => theme.span("one more failure stops the quorum !", Tone::Bad),

@@ -1,19 +1,86 @@
-//! Replicas and leader epochs of a partition as lines.
+//! Replicas and leader epochs of a partition, as bars and as lines.
 
 use std::time::Duration;
 
 use kr_client::admin::TopicPartition;
 use kr_monitor::format;
 use kr_monitor::format::words::text_or;
+use kr_monitor::replicated_log::{ReplicaLog, ReplicatedLog};
 use kr_monitor::snapshot::{EpochStart, Partition};
-use kr_wire::ids::NodeId;
+use kr_monitor::state::ClusterState;
+use kr_wire::ids::{NodeId, Offset};
+use ratatui::Frame;
+use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 
 use super::text::{outdated, wrap};
-use super::widgets::{DataTable, Heading};
+use super::widgets::{DataTable, Heading, LogPane};
+use crate::layout::below;
+use crate::layout::picture::Density;
 use crate::model::Model;
 use crate::model::placement::ReplicaRole;
+use crate::tables::brokers;
 use crate::theme::Tone;
+
+/// Minimum width of the pane with the bars.
+const LOG_WIDTH_MIN: u16 = 60;
+/// Height that the details keep below the bars.
+const DETAIL_ROWS_MIN: u16 = 14;
+
+/// Draws the replicas as bars at the top of an area if it is large enough, and returns the rest of the area.
+pub fn draw_log(frame: &mut Frame<'_>, model: &Model, name: &TopicPartition, area: Rect) -> Rect {
+    let cluster = model.cluster_state();
+    let Some(partition) = cluster.partition(name) else { return area };
+    let log = replicated_log(cluster, name, &partition);
+    if log.replicas.iter().all(|replica| replica.offsets.is_none()) {
+        return area;
+    }
+
+    let heights = [Density::Regular, Density::Compact].map(|density| density.height_of(&log));
+    let has_room = |height: &u16| area.width >= LOG_WIDTH_MIN && area.height >= height + DETAIL_ROWS_MIN;
+    let Some(height) = heights.into_iter().find(has_room) else { return area };
+
+    let is_current = cluster.ends_age(name).is_none() && cluster.lost_since().is_none();
+    LogPane::new(model.theme, &log).without_start().current(is_current).draw(frame, Rect { height, ..area });
+    below(area, height)
+}
+
+/// Returns the replicas as the brokers report them. Only those in the ISR are known to have the leader's epochs.
+fn replicated_log(cluster: &ClusterState, name: &TopicPartition, partition: &Partition<'_>) -> ReplicatedLog {
+    let ends = cluster.ends.get(name).map(|track| &track.latest.value);
+    let history = cluster.epochs.get(name).and_then(|history| history.value.epochs.as_ref().ok());
+    let starts = history.into_iter().flatten().rev();
+    let starts: Vec<_> = starts.filter_map(|epoch| Some((epoch.epoch, epoch.start.clone().ok()?))).collect();
+
+    let replica = |id: &NodeId| {
+        let end = ends.and_then(|ends| ends.ends.iter().find(|(node, _)| node == id)?.1.clone().ok());
+        let role = ReplicaRole::reported(partition, cluster.reassignment(name), *id).next();
+        let role = role.map(|role| role.verified(cluster, *id));
+        let has_epochs = matches!(role, Some(ReplicaRole::Leader | ReplicaRole::InSync));
+        let failed = cluster.broker(*id).filter(|broker| brokers::state(cluster, broker).1 == Tone::Bad);
+        ReplicaLog {
+            node: format!("broker {id}"),
+            role: match role {
+                Some(ReplicaRole::Leader) => "leader",
+                Some(ReplicaRole::InSync) => "in sync",
+                Some(ReplicaRole::OutOfSync) => "out of sync",
+                Some(ReplicaRole::Adding) => "being added",
+                Some(ReplicaRole::Unknown | ReplicaRole::Removing) | None => "unknown",
+            },
+            is_leader: role == Some(ReplicaRole::Leader),
+            fault: failed.map(|broker| brokers::label(cluster, broker).trim_end_matches(" !")),
+            offsets: end.map(|end| Offset::ZERO..end),
+            epochs: starts.iter().copied().filter(|(_, start)| has_epochs && Some(*start) < end).collect(),
+            truncated: None,
+        }
+    };
+    ReplicatedLog {
+        name: "Log".to_owned(),
+        high_watermark: ends.and_then(|ends| ends.high_watermark.clone().ok()),
+        replicas: partition.replicas.iter().map(replica).collect(),
+        ..ReplicatedLog::default()
+    }
+}
 
 /// Returns a table of the replicas, and the reasons for unknown log ends.
 pub fn lines(

@@ -32,9 +32,9 @@ use super::unrecorded::absent;
 use super::widgets::{DataTable, Heading, Pane, paragraph, sparkline, trend_chart};
 use crate::layout::PANE_MARGIN;
 use crate::model::{Model, Page};
+use crate::tables::topics::READERS_MAX;
 use crate::tables::{RowId, groups, partitions};
 use crate::theme::{Theme, Tone};
-use crate::update::page_needs::READERS_MAX;
 
 /// Minimum width of a page with the configs in a pane of their own.
 const TWO_COLUMNS: u16 = 130;

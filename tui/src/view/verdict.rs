@@ -1,7 +1,8 @@
 //! First lines of the overview.
 //!
 //! ```text
-//!  ● Healthy  3 brokers, 9 partitions in sync, 18 records/s
+//!  ! Not healthy: broker 2 is down  182 partitions under-replicated, none offline
+//!    11:58:03 broker 2 fenced → 61 leaders moved → 182 ISRs shrank
 //! ```
 
 use kr_health::Outcome;
@@ -14,9 +15,10 @@ use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 
 use super::widgets::paragraph;
+use crate::model::incident::Incident;
 use crate::model::verdict::{Phrase, SEPARATOR, Verdict};
 use crate::model::{Model, overview};
-use crate::theme::Theme;
+use crate::theme::{Theme, Tone};
 
 /// Gap after the headline, and indent of the further lines.
 const GAP: &str = "  ";
@@ -27,24 +29,25 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
     let cluster = model.cluster_state();
     let verdict = Verdict::new(model);
-    let (beside, below) = verdict.counts.split_at(verdict.counts_in_first_line(area.width));
     let area = area.inner(Margin::new(1, 0));
     let width = usize::from(area.width);
 
-    let mut lines = vec![Line::from(headline(theme, &verdict))];
-    lines[0].extend(joined(theme, beside));
-    if !below.is_empty() {
-        lines.push(joined(theme, below).into());
-    }
-    let counts = lines.last_mut().expect("there is a headline");
+    let mut first = Line::from(headline(theme, &verdict));
+    first.extend(joined(theme, &verdict.counts));
     for extra in cluster.ignored().into_iter().chain(traffic(cluster)) {
         let extra = theme.plain(format!("{SEPARATOR}{extra}"));
-        if counts.width() + extra.width() > width {
+        if first.width() + extra.width() > width {
             break;
         }
-        counts.push_span(extra);
+        first.push_span(extra);
     }
 
+    let mut lines = vec![first];
+    // A further alarm matters more than the chain.
+    let has_room_for_chain = area.height > 1 + u16::from(!verdict.remarks.is_empty());
+    if has_room_for_chain {
+        lines.extend(chain(model, &verdict.incident, width));
+    }
     if !verdict.remarks.is_empty() {
         lines.push(joined(theme, &verdict.remarks).into());
     }
@@ -57,6 +60,25 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
         line.push_span(theme.dim(format!("{DETAILS_HINT:>room$}")));
     }
     paragraph(frame, theme, area, lines, 0);
+}
+
+/// Returns the steps of an incident after the time of the first one. The oldest are left out if the line is too short.
+fn chain(model: &Model, incident: &Incident, width: usize) -> Option<Line<'static>> {
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    let from = |first: usize| {
+        let steps = &incident.steps[first..];
+        let mut line =
+            theme.line(format!("{GAP}{} ", cluster.zone.moment(steps[0].0, cluster.now)), Tone::Dim);
+        for (index, (_, text)) in steps.iter().enumerate() {
+            line.extend((index > 0).then(|| theme.dim(format!(" {} ", theme.symbols().arrow))));
+            line.push_span(theme.plain(text));
+        }
+        line
+    };
+
+    let last = incident.steps.len().checked_sub(1)?;
+    Some((0..last).map(from).find(|line| line.width() <= width).unwrap_or_else(|| from(last)))
 }
 
 fn headline(theme: Theme, verdict: &Verdict) -> Span<'static> {

@@ -65,7 +65,7 @@ fn moved_leader_is_marked_and_first_until_the_former_one_is_in_sync() {
         let robot = topic.poll(new, 5, &[new, 3]);
 
         let row = format!("1 {former}->{new} 4->5 {new},3 (broker {former} out)");
-        robot.press("1").expect(">orders-1").expect(if new > former { "-> L o 4->5" } else { "- x o 4->5" });
+        robot.press("1").expect(&format!("orders-1 leader {former}->{new}, epoch 4->5 {new},3 x{former}"));
         robot.press("5").expect(&format!(">orders {row}"));
         robot.press("enter").expect(&format!("leader {former}->{new}"));
         robot.send(Msg::Resize { columns: 160, rows: 45 });

@@ -163,7 +163,7 @@ fn overview_at_80x24_shows_five_brokers_the_quorum_and_groups() {
         seen.value.brokers.push(broker);
     }
     robot.send(Msg::Cluster(ClusterUpdate::Observed(Observation::Cluster(seen))));
-    robot.expect("broker 1 2 3 4 5").expect("down >11s").expect("node 3, epoch 42").expect("offline");
+    robot.expect("| 5 up").expect("down >11s").expect("node 3, epoch 42").expect("offline");
     robot.press("tab tab").expect("GROUP").expect("billing").expect("3,000");
 }
 

@@ -479,7 +479,7 @@ fn page_of_a_group_starts_with_its_worst_partitions_and_sorts_and_filters_them()
 fn reset_of_a_group_can_name_a_topic() {
     let mut watch = open_wide_group();
     watch.robot.press("!").expect("reset the offsets of billing");
-    watch.robot.press("down enter").write("latest").press("tab").write("orders:17").press("enter");
+    watch.robot.write("reset").press("enter").write("latest").press("tab").write("orders:17").press("enter");
 
     assert_eq!(last_command(&watch.robot), "group reset --to=latest --topic=orders:17 --dry-run billing");
 }

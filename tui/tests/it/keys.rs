@@ -173,7 +173,9 @@ fn recordings_the_past_read_only_screens_and_lost_clusters_allow_no_changes() {
                 let is_fault = restriction == "no broker" && name == "lab";
                 let acts =
                     wanted.iter().any(|cmd| is_change(cmd) || matches!(cmd, Cmd::Task(TaskCommand::Act(_))));
-                assert!(is_fault || !acts, "{restriction}, {name}, {key:?}: {wanted:?}");
+                // A scenario has its own cluster.
+                let is_scenario = restriction == "read-only" && matches!(wanted[..], [Cmd::Scenario(_)]);
+                assert!(is_fault || is_scenario || !acts, "{restriction}, {name}, {key:?}: {wanted:?}");
             }
         }
     }

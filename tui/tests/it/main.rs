@@ -12,6 +12,7 @@ mod keys;
 mod large;
 mod map;
 mod migration;
+mod names;
 mod noise;
 mod overview;
 mod pages;

@@ -1,4 +1,4 @@
-//! Tests of the map of leaders and ISRs, from one broker to a hundred.
+//! Tests of the brokers and topics on the overview, from one broker to a hundred.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,6 @@ use kr_tui::model::export_format::ExportFormat;
 use kr_tui::model::msg::Msg;
 use kr_tui::theme::{Glyphs, Palette};
 use kr_wire::ids::{LeaderEpoch, NodeId, Offset};
-use ratatui::style::Color;
 
 use crate::fixture::{Robot, topic_partition};
 
@@ -30,6 +29,8 @@ pub struct Scene {
     racks: i32,
     topics: Vec<(String, i32)>,
     down: Option<NodeId>,
+    /// Leader epoch of the partitions that their preferred leader leads.
+    epoch: i32,
 }
 
 impl Scene {
@@ -37,7 +38,7 @@ impl Scene {
         let mut robot = Robot::fresh(80, 24, Palette::Dark);
         robot.model.theme.glyphs = Glyphs::Unicode;
         let mut scene =
-            Self { robot, detector: EventDetector::default(), brokers, racks, topics, down: None };
+            Self { robot, detector: EventDetector::default(), brokers, racks, topics, down: None, epoch: 0 };
         scene.poll();
         scene
     }
@@ -46,7 +47,7 @@ impl Scene {
         Self::new(brokers, 0, vec![("orders".to_owned(), 6), ("payments".to_owned(), 3)])
     }
 
-    fn large(brokers: i32, racks: i32) -> Self {
+    pub fn large(brokers: i32, racks: i32) -> Self {
         Self::new(brokers, racks, (0..200).map(|number| (format!("shop.events.{number:03}"), 6)).collect())
     }
 
@@ -117,7 +118,7 @@ impl Scene {
             let replicas: Vec<_> =
                 (0..self.brokers.min(3)).map(|next| NodeId((first + next) % self.brokers + 1)).collect();
             let isr: Vec<_> = replicas.iter().copied().filter(|id| Some(*id) != self.down).collect();
-            let epoch = Some(LeaderEpoch(i32::from(isr[0] != replicas[0])));
+            let epoch = Some(LeaderEpoch(self.epoch + i32::from(isr[0] != replicas[0])));
             topic.push(Partition {
                 leader: Some(isr[0]),
                 epoch,
@@ -134,7 +135,7 @@ impl Scene {
         self.observe(Observation::Pulses, vec![pulse]);
     }
 
-    fn kill(&mut self, id: i32) -> &mut Robot {
+    pub fn kill(&mut self, id: i32) -> &mut Robot {
         self.pulse(id, Ok(Duration::ZERO));
         self.fence_dead(id)
     }
@@ -176,7 +177,7 @@ impl Scene {
 
     /// Compares the frames at three sizes with a snapshot. The smallest is in ASCII.
     fn assert_frames(&mut self, name: &str) {
-        let frames = [(160, 45, Glyphs::Unicode), (60, 15, Glyphs::Ascii), (80, 24, Glyphs::Unicode)].map(
+        let frames = [(120, 35, Glyphs::Unicode), (60, 15, Glyphs::Ascii), (80, 24, Glyphs::Unicode)].map(
             |(columns, rows, glyphs)| {
                 self.robot.model.theme.glyphs = glyphs;
                 self.robot.send(Msg::Resize { columns, rows });
@@ -188,7 +189,7 @@ impl Scene {
     }
 }
 
-fn click(robot: &mut Robot, text: &str) {
+pub fn click(robot: &mut Robot, text: &str) {
     let screen = robot.text();
     let (row, line) = (0..).zip(screen.lines()).find(|(_, line)| line.contains(text)).unwrap();
     let column = line[..line.find(text).unwrap()].chars().count() as u16;
@@ -204,21 +205,78 @@ fn healthy_cluster_shows_leaders_isrs_and_traffic_without_colour() {
     }
 
     scene.assert_frames("healthy");
-    scene.robot.expect("● leader ○ in sync ─").expect("orders-0 ● ○ ○ 0 ▂▂▄▄▃▃▅▅ 25").expect("leaders 3 3 3");
-    let buffer = scene.robot.buffer();
-    let plain = buffer.content.iter().filter(|cell| cell.symbol() == "●" && cell.fg == Color::Reset);
-    assert!(plain.count() >= 8, "all leaders but the selected one");
+    scene.robot.expect("3 leaders 9 replicas").expect("▾ orders 2 2 2 3 of 3");
+    scene.robot.expect("orders-0 leader 1, epoch 0 1,2,3 ▂▂▄▄▃▃▅▅ 25");
     assert!(scene.robot.model.focus.partitions.is_empty() && scene.robot.model.focus.topics.is_empty());
 }
 
 #[test]
-fn failover_has_an_arrow_to_the_new_leader() {
+fn dead_broker_is_told_once_with_the_same_counts() {
     let mut scene = Scene::small(3);
     scene.kill(1);
 
     scene.assert_frames("failover");
-    scene.robot.expect("down 42s").expect("orders-0 ✕ ─").expect("─▶ ● ○ 0→1").expect("leaders 0 6 3");
-    Scene::small(3).kill(3).expect("orders-2 ● ◀─").expect("─ ○ ─");
+    let text = scene.robot.expect("orders-0 leader 1→2, epoch 0→1 2,3 ✕1").text();
+    let lines: Vec<&str> = text.lines().collect();
+    assert!(lines[2].contains("broker 1 is down  9 partitions under-replicated, none offline"), "{text}");
+    assert!(lines[3].contains("broker 1 fenced → 3 leaders moved → 9 ISRs shrank"), "{text}");
+    assert!(lines[4].starts_with("╭─ Brokers"), "{text}");
+    scene.robot.expect("1 down 42s ░").expect("0 leaders 9 out of sync");
+
+    scene.robot.send(Msg::Resize { columns: 120, rows: 45 });
+    scene.robot.expect("no other events");
+}
+
+#[test]
+fn chain_of_events_begins_anew_after_a_recovery_and_ends_with_the_incident() {
+    let mut scene = Scene::small(3);
+    scene.robot.send(Msg::Resize { columns: 160, rows: 45 });
+    scene.kill(1);
+    scene.down = None;
+    scene.epoch = 2;
+    scene.poll();
+    scene.robot.expect("9 ISRs shrank → broker 1 back → 9 ISRs grew → 3 leaders moved");
+
+    let text = scene.kill(2).expect("broker 2 fenced → 3 leaders moved → 9 ISRs shrank").text();
+    assert!(!text.lines().nth(3).unwrap().contains("broker 1"), "{text}");
+    scene.wait(600);
+    scene.poll();
+    scene.robot.expect("broker 2 fenced →");
+
+    scene.down = None;
+    scene.poll();
+    scene.wait(61);
+    scene.poll();
+    assert!(scene.robot.text().lines().nth(3).unwrap().starts_with("╭─ Brokers"));
+}
+
+#[test]
+fn bars_follow_the_leaders_and_only_uneven_ones_are_marked() {
+    let mut scene = Scene::new(3, 0, vec![("orders".to_owned(), 13)]);
+    assert!(!scene.robot.text().contains(['▲', '▼']), "5, 4 and 4 are even");
+
+    let mut topic = TopicColumns::new("orders", None, false);
+    let replicas = [1, 2, 3].map(NodeId);
+    for leader in [1, 2, 2].repeat(4) {
+        topic.push(Partition {
+            leader: Some(NodeId(leader)),
+            epoch: None,
+            replicas: &replicas,
+            isr: &replicas,
+            offline: &[],
+        });
+    }
+    scene.observe(
+        Observation::Topics,
+        Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() },
+    );
+
+    scene.assert_frames("uneven");
+    let text = scene.robot.expect("4 leaders 12").expect("8 leaders ▲").expect("0 leaders ▼").text();
+    let bars = Vec::from_iter(
+        text.lines().filter(|line| line.contains("replicas")).map(|line| line.matches('▇').count()),
+    );
+    assert!(bars[0] > 5 && bars[1].abs_diff(2 * bars[0]) <= 1 && bars[2] == 0, "{text}");
 }
 
 #[test]
@@ -241,12 +299,11 @@ fn replicas_of_a_silent_broker_are_unknown_without_a_quorum() {
     scene.wait(1);
 
     scene.assert_frames("lost_quorum");
+    scene.robot.expect("? leaders").expect("last known").expect("▾ orders ? 2 2 3 of 3? offline !");
     scene
         .robot
-        .expect("? unknown")
-        .expect("orders-0 ? ○ ○ 0 offline !")
-        .expect("orders-1 ? ● ○")
-        .expect("leaders ? 3 3");
+        .expect("orders-0 leader 1?, epoch 0 1?,2,3 offline !")
+        .expect("orders-1 leader 2, epoch 0 2,3,1?");
 }
 
 #[test]
@@ -273,7 +330,7 @@ fn reassignment_comes_first_with_its_added_and_removed_replicas() {
     scene.observe(Observation::OngoingReassignment, Ok(vec![moving]));
 
     scene.assert_frames("reassignment");
-    scene.robot.expect("▌payments-0 + ● ○ ○- 0").expect("in sync + adding - removing");
+    scene.robot.expect("▌▾ payments").expect("payments-0 leader 2, epoch 0 2,3,4 +1 -4");
 }
 
 #[test]
@@ -281,8 +338,8 @@ fn topics_stay_folded_until_the_user_unfolds_them() {
     let mut scene = Scene::large(12, 0);
 
     scene.assert_frames("200_topics");
-    assert!(!scene.robot.expect("broker 1 2 3 4 5 6 7 8 9 10 11 12").text().contains("shop.events.000-"));
-    scene.robot.press("enter").expect("shop.events.000-0 ● ○ ○ 0").expect("shop.events.000-5");
+    assert!(!scene.robot.text().contains("shop.events.000-"));
+    scene.robot.press("enter").expect("shop.events.000-0 leader 1, epoch 0 1,2,3");
     assert!(!scene.robot.press("enter").text().contains("shop.events.000-"));
     scene.robot.press("down enter down e").expect("› shop.events.001-0");
 }
@@ -303,25 +360,80 @@ fn topics_in_trouble_come_first_and_then_the_busiest_in_a_steady_order() {
 }
 
 #[test]
-fn totals_come_first_and_only_the_selected_topic_has_counts() {
+fn idle_topics_share_one_row_until_they_have_traffic_or_a_problem_of_their_own() {
     let mut scene = Scene::large(12, 0);
-    assert!(!scene.robot.text().contains("out of sync"));
+    assert!(!scene.robot.text().contains("idle"), "their traffic is unknown");
+    for number in 0..200 {
+        scene.write(&format!("shop.events.{number:03}"), &[if number == 77 { 40 } else { 0 }; 6]);
+    }
 
-    let robot = scene.kill(4);
-    robot.expect("│ leaders 98 98 99 0 201 102").expect("│ out of sync 297 │");
-    assert!(robot.text().find("│ out of sync") < robot.text().find("shop.events.000"));
-    robot.expect("000 ●1 ●1 ●1 ✕3 ●2 ●1 ○2 ○1").expect("001 ● ● ✕ ● ● ● ○ ○");
-    robot.press("down").expect("000 ● ● ● ✕ ● ● ○ ○").expect("001 ●1 ●1 ✕3");
+    scene.assert_frames("idle");
+    scene.robot.expect("shop.events.077").expect("▸ 199 idle topics in sync");
+    scene.robot.press("G enter").expect("▾ 199 idle topics").press("down").expect("▌▸ shop.events.000");
+    scene.robot.press("up enter g");
+
+    scene.wait(16);
+    scene.write("shop.events.150", &[1; 6]);
+    scene.robot.expect("shop.events.150").expect("198 idle topics");
+    scene.kill(4).expect("198 idle topics under-replicated");
+
+    // Without a failed broker, nothing else tells of a replica that is out of sync.
+    scene.down = None;
+    scene.poll();
+    let mut topic = TopicColumns::new("shop.events.199", None, false);
+    let replicas = [1, 2].map(NodeId);
+    topic.push(Partition {
+        leader: Some(NodeId(1)),
+        epoch: None,
+        replicas: &replicas,
+        isr: &replicas[..1],
+        offline: &[],
+    });
+    scene.observe(
+        Observation::Topics,
+        Topics { is_complete: false, topics: vec![Arc::new(topic)], gone: Vec::new() },
+    );
+    scene.robot.expect("▌▾ shop.events.199").expect("197 idle topics in sync");
 }
 
 #[test]
-fn totals_that_do_not_fit_become_shares() {
-    Scene::new(16, 0, vec![("orders".to_owned(), 1_600)]).robot.expect("% of leaders 6 6 6");
+fn rows_stay_in_place_while_the_user_moves_among_them() {
+    let mut scene = Scene::large(12, 0);
+    scene.robot.press("down down enter down");
+    let rows = scene.robot.model.list().rows.clone();
+
+    scene.write("shop.events.150", &[900]);
+    scene.down = Some(NodeId(9));
+    for _ in 0..5 {
+        scene.wait(10);
+        scene.poll();
+        assert_eq!(scene.robot.press("down").model.list().rows, rows);
+    }
+
+    let cursor = scene.robot.model.list().cursor.clone();
+    scene.wait(15);
+    assert_ne!(scene.robot.model.list().rows, rows);
+    assert_eq!(scene.robot.model.list().cursor, cursor);
 }
 
 #[test]
-fn small_cluster_shows_its_failover_on_a_small_screen() {
-    Scene::new(3, 0, vec![("orders".to_owned(), 21)]).kill(1).expect("─▶ ● ○ 0→1");
+fn thirty_brokers_all_have_a_bar() {
+    let mut scene =
+        Scene::new(30, 3, (0..500).map(|number| (format!("shop.events.{number:03}"), 10)).collect());
+    assert_eq!(
+        scene
+            .robot
+            .text()
+            .lines()
+            .filter(|line| line.starts_with('│'))
+            .flat_map(|line| line.matches(" ▇"))
+            .count(),
+        30
+    );
+
+    scene.kill(17);
+    scene.assert_frames("30_brokers");
+    scene.robot.expect("17 down 0");
 }
 
 #[test]
@@ -382,16 +494,13 @@ fn fenced_broker_that_answers_counts_from_its_fencing() {
 }
 
 #[test]
-fn hundred_brokers_share_columns_and_rows_name_the_ids() {
-    for (racks, name, heading) in [(3, "racks", "az2"), (0, "no_racks", "99 others")] {
-        let mut scene = Scene::large(100, racks);
-        scene.robot.press("enter").expect("1 1,2,3 0");
-        scene.kill(2);
+fn hundred_brokers_show_those_that_need_attention() {
+    let mut scene = Scene::large(100, 3);
+    scene.kill(72);
 
-        scene.assert_frames(name);
-        scene.robot.expect(heading).expect("down 42s").expect("2→3 3,4 0→1");
-        scene.robot.press("tab G enter").expect("› broker 100");
-    }
+    scene.assert_frames("100_brokers");
+    scene.robot.expect("72 down").expect("more on page 3, with");
+    scene.robot.press("tab G").expect("▌100").press("enter").expect("› broker 100");
 }
 
 #[test]
@@ -400,23 +509,21 @@ fn single_broker_is_shown_with_and_without_topics() {
 
     let mut scene = Scene::new(1, 0, Vec::new());
     scene.assert_frames("no_topic");
-    assert!(
-        scene.robot.expect("broker 1").expect("Press n to create one").press("n").model.overlay.is_some()
-    );
+    assert!(scene.robot.expect("1 up").expect("Press n to create one").press("n").model.overlay.is_some());
 }
 
 #[test]
 fn filter_and_sort_list_partitions() {
     let mut robot = Scene::large(12, 0).robot;
     robot.press("/").write("events.17 leader=3").press("enter").expect("▌shop.events.170-0");
-    robot.press("esc").expect("200 topics");
-    robot.press("s home enter").expect("sorted by topic").press("esc").expect("200 topics");
+    robot.press("esc").expect("▸ shop.events.000");
+    robot.press("s home enter").expect("sorted by topic").press("esc").expect("▸ shop.events.000");
 }
 
 #[test]
 fn marked_partitions_and_topics_are_elected() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
-    robot.press("M").expect("16 marked");
+    robot.press("M").expect("marked");
     assert_eq!(robot.model.electable(), [topic_partition("pay.settled.v2", 1), topic_partition("audit", 0)]);
 
     let mut scene = Scene::large(12, 0);
@@ -438,11 +545,11 @@ fn marked_partitions_and_topics_are_elected() {
 
 #[test]
 fn second_click_opens_a_row_or_a_broker() {
-    for text in ["orders-4", "broker 2"] {
+    for (text, title) in [("orders-4", "orders-4"), ("2  up", "broker 2")] {
         let mut robot = Scene::small(3).robot;
         click(&mut robot, text);
         click(&mut robot, text);
-        robot.expect(&format!("› {text}"));
+        robot.expect(&format!("› {title}"));
     }
 }
 
@@ -462,7 +569,7 @@ fn long_names_lose_their_shared_start_first() {
 }
 
 #[test]
-fn failover_with_a_moment_without_a_leader_keeps_its_arrow() {
+fn failover_with_a_moment_without_a_leader_names_the_former_one() {
     let mut scene = Scene::new(3, 0, vec![("orders".to_owned(), 1)]);
     let replicas = [1, 2, 3].map(NodeId);
     let mut topic = TopicColumns::new("orders", None, false);
@@ -478,5 +585,5 @@ fn failover_with_a_moment_without_a_leader_keeps_its_arrow() {
         Topics { is_complete: true, topics: vec![Arc::new(topic)], gone: Vec::new() },
     );
 
-    scene.kill(1).expect("▶ ●");
+    scene.kill(1).expect("leader 1→2");
 }

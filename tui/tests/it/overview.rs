@@ -61,7 +61,7 @@ fn internal_topics_share_one_line_with_their_health() {
 
     let mut robot = with_internal_topic(2);
     let line = "press i to show 1 internal topic: 50 of 50 under-replicated !";
-    robot.expect("orders-0").expect(line);
+    robot.expect("orders-0").expect("press i to show 1 internal topic: under-replicated !");
     robot.press("5").expect("Partitions: 4").expect("orders 2").expect(line);
     assert!(!robot.text().contains("__consumer_offsets"));
     robot.press("i").expect("Partitions: 54").expect("__consumer_offsets 0");
@@ -101,7 +101,7 @@ fn brokers_and_groups_of_the_overview_can_be_opened() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
     robot.press("tab down enter").expect("Overview > broker 2");
     robot.press("esc tab enter").expect("Overview > billing");
-    robot.press("esc tab enter").expect("Overview > pay.settled.v2-1");
+    robot.press("esc tab down enter").expect("Overview > pay.settled.v2-1");
 }
 
 #[test]

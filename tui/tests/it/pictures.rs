@@ -118,7 +118,7 @@ fn sample_recording_shows_a_fenced_broker() {
         zone: Zone::default(),
     };
     let text = export::page(&still::model(&mut buffer, &still).unwrap(), ExportFormat::Text).unwrap();
-    for wanted in ["down >11s", "node 3, epoch 42", "Leaders and ISR", "billing"] {
+    for wanted in ["down >11s", "node 3, epoch 42", "13 out of sync", "billing"] {
         assert!(text.contains(wanted), "{wanted:?} is not on the screen:\n{text}");
     }
 }

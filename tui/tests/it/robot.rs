@@ -29,7 +29,7 @@ use crate::record_browser::dead_letter;
 const ROADS: &[(&str, &str, &str)] = &[
     ("open", "4 down enter", "Topics > orders"),
     ("back", "4 enter esc", "4 Topics"),
-    ("pulse", "5 1", "Leaders and ISR"),
+    ("pulse", "5 1", "leaders on"),
     ("quorum", "2", "Active controller 3, epoch 42"),
     ("brokers", "3", "down !"),
     ("topics", "4", "Topics: 3"),
@@ -102,7 +102,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("next-step", "left left enter", "$ kr step 1"),
     ("step-back", "left", "$ kr step 1"),
     ("step-forward", "left right", "$ kr step 2"),
-    ("leave", "esc", "esc leave  : commands"),
+    ("leave", "esc", "esc leave  ? help"),
     ("kill", "8 K", "Nodes"),
     ("freeze", "8 P", "Nodes"),
     ("cut-off", "8 C", "Nodes"),
@@ -117,7 +117,7 @@ const ROADS: &[(&str, &str, &str)] = &[
     ("probe", "8 L", "probe started"),
     ("copy-name", "4 Y", "copied: audit"),
     ("copy-command", "5 y", "copied: kr partition list --include-internal"),
-    ("palette", ":", "Commands"),
+    ("palette", ":", "Go to"),
     ("help", "?", "This page"),
     ("theme", "T", "colors: dark"),
     ("suspend", "ctrl-z", "Overview"),
@@ -224,7 +224,7 @@ fn lists_name_the_right_that_they_lack() {
         NOW,
         Source::Metadata,
     )))));
-    robot.expect("incomplete: no topic right").press("4").expect("no topic right");
+    robot.expect("no topic right").press("4").expect("no topic right");
     robot.press("6").expect("lag of visible topics only; no group right");
 }
 

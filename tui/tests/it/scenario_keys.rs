@@ -87,11 +87,17 @@ fn each_letter_starts_its_scenario() {
 }
 
 #[test]
-fn cluster_without_a_lab_starts_no_scenario() {
-    let mut robot = Robot::new(80, 24, Palette::Mono);
+fn any_cluster_plays_scenarios_but_only_a_dev_cluster_gets_faults() {
+    let mut robot = Robot::fresh(80, 24, Palette::Mono);
     robot.model.settings.has_lab = false;
+    robot.model.settings.is_read_only = true;
 
-    assert_eq!(requests(robot.press("8 z :").write("play-zombie").press("enter")), []);
+    assert_eq!(requests(robot.press("8 K H").expect("The zombie controller")), []);
+    assert!(!robot.model.focus.lab);
+    assert_eq!(
+        requests(robot.press("z")),
+        [Cmd::Scenario(ScenarioRequest::Start(ScenarioId::ZombieController))]
+    );
 }
 
 #[test]

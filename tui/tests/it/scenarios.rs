@@ -6,8 +6,8 @@ use std::time::Duration;
 use kr_client::produce::Acks;
 use kr_monitor::lab::report::{Counts, Pause, Report};
 use kr_monitor::lab::scenario::{
-    Emphasis, FactTable, Picture, PicturePane, ProbeView, ScenarioId, ScenarioProgress, StepProgress,
-    StepState,
+    Cue, Emphasis, FactTable, Gauge, Picture, PicturePane, ProbeView, ScenarioId, ScenarioProgress,
+    StepProgress, StepState,
 };
 use kr_monitor::replicated_log::{LogReader, ReplicaLog, ReplicatedLog};
 use kr_tui::model::msg::Msg;
@@ -82,7 +82,20 @@ fn diverged() -> Picture {
         metadata_records(),
         PicturePane::Log(healthy_partition("kr-lab-0", 4_120)),
     ];
-    Picture { panes, probes: vec![probe(Acks::All, 0, false)] }
+    let timer = Gauge::Timer { left: Duration::from_millis(800), length: Duration::from_secs(3) };
+    let votes = Gauge::Votes(
+        [(101, false), (102, true), (103, true)].map(|(id, vote)| (kr_wire::ids::NodeId(id), vote)).into(),
+    );
+    let cues = [
+        ("controller 101", "active in epoch 1; resigns in", timer),
+        ("controller 102", "active in epoch 2; votes", votes),
+    ];
+    let cues = cues.map(|(subject, text, gauge)| Cue {
+        subject: subject.into(),
+        text: text.into(),
+        gauge: Some(gauge),
+    });
+    Picture { cues: cues.into(), panes, probes: vec![probe(Acks::All, 0, false)] }
 }
 
 fn uncommitted() -> Picture {
@@ -90,7 +103,7 @@ fn uncommitted() -> Picture {
     nodes.extend(["controller 2", "controller 3"].map(|node| replica(node, "standby", 112, &[0])));
     nodes.extend(["broker 4", "broker 5", "broker 6"].map(|node| replica(node, "observer", 112, &[0])));
     let panes = vec![PicturePane::Log(log("Metadata log", 112, nodes)), metadata_records()];
-    Picture { panes, probes: Vec::new() }
+    Picture { cues: Vec::new(), panes, probes: Vec::new() }
 }
 
 fn truncated() -> Picture {
@@ -101,7 +114,7 @@ fn truncated() -> Picture {
         replica("broker 3", "in sync", 3_412, &[0, 3_000]),
     ];
     let probes = vec![probe(Acks::Leader, 535, true), probe(Acks::All, 0, false)];
-    Picture { panes: vec![PicturePane::Log(log("kr-lab-0", 3_410, brokers))], probes }
+    Picture { cues: Vec::new(), panes: vec![PicturePane::Log(log("kr-lab-0", 3_410, brokers))], probes }
 }
 
 fn read_again() -> Picture {
@@ -117,7 +130,7 @@ fn read_again() -> Picture {
         ..healthy_partition("kr-lab-0", 1_200)
     };
     let panes = [partition, healthy_partition("__consumer_offsets-12", 14)];
-    Picture { panes: panes.map(PicturePane::Log).into(), probes: Vec::new() }
+    Picture { cues: Vec::new(), panes: panes.map(PicturePane::Log).into(), probes: Vec::new() }
 }
 
 fn done() -> StepState {

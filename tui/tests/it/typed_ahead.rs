@@ -112,7 +112,7 @@ fn offering(change: &ChangeRequest) -> Robot {
     let begins = NextDialog::Change(change.clone());
     let offer = ActionEntry { title: "change it".to_owned(), level: change.level(), begins, obstacle: None };
     let mut robot = robot("4");
-    robot.model.overlay = Some(Overlay::Actions { offers: vec![offer], cursor: 0 });
+    robot.model.overlay = Some(Overlay::Actions { offers: vec![offer], cursor: Some(0) });
     robot.press("home");
     robot
 }
@@ -213,7 +213,7 @@ fn question_waits_for_the_repeat_of_a_key_that_may_be_held() {
     assert_eq!(pause(&robot("4 ! G enter")), PASTE_PAUSE);
     assert_eq!(pause(robot("4 ! G enter").type_ahead("y")), TYPING_PAUSE);
     assert_eq!(pause(&robot("3 !")), PASTE_PAUSE);
-    assert_eq!(pause(&robot("3 : a c t enter")), TYPING_PAUSE);
+    assert_eq!(pause(&robot("3 : a c t enter")), PASTE_PAUSE, "enter alone chooses no fault");
 }
 
 #[test]

@@ -146,10 +146,11 @@ fn stuck_groups_are_in_the_first_line_and_stopped_ones_leave_it_healthy() {
 #[test]
 fn worst_alarm_is_first_and_notes_are_only_counted() {
     let mut robot = crate::pictures::incident(80, 24);
-    robot.press("1").expect("! hanging transaction in audit-0").expect("1 note");
+    robot.press("1").expect("! hanging transaction in audit-0");
 
-    assert!(first_line(&robot).starts_with("! Not healthy: broker 2 is down  1 partition offline"));
-    assert!(!robot.text().contains("commits rarely"));
+    assert!(first_line(&robot).starts_with("! Not healthy: broker 2 is down  1 offline"));
+    robot.send(Msg::Resize { columns: 120, rows: 35 });
+    assert!(!robot.expect("1 note").text().contains("commits rarely"));
 }
 
 #[test]
@@ -214,7 +215,7 @@ fn overview_omits_the_start_of_the_cluster_but_not_the_return_of_a_broker() {
     report(&mut robot, Change::Fence(broker.clone()));
     report(&mut robot, Change::Unfence(broker));
     report(&mut robot, config("topic orders"));
-    robot.expect("back in service").expect("segment.bytes");
+    robot.expect("broker 1 fenced -> broker 1 back").expect("segment.bytes");
 }
 
 #[test]

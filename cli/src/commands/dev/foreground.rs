@@ -196,6 +196,7 @@ mod tests {
 
     fn node(id: i32, state: &str, under_replicated: Option<usize>) -> NodeView {
         NodeView {
+            time_left: kr_devcluster::TimeLeft::default(),
             id,
             roles: "broker,controller".to_owned(),
             rack: None,

@@ -26,8 +26,12 @@ pub fn check(frame: &Frame) -> Result<(), String> {
     title(main)?;
     topics(main, &partitions)?;
     if frame.shows(Page::Overview) {
-        summary(&frame.head, &partitions)?;
-        map_totals(main, &partitions)?;
+        // The counts of problems include internal topics. `numbers` compares them with the cluster.
+        let has_hidden_problems =
+            frame.bottom_borders.contains("internal topic") && !frame.bottom_borders.contains(": ok");
+        if !has_hidden_problems {
+            summary(&frame.head, &partitions)?;
+        }
     }
     Ok(())
 }
@@ -78,21 +82,6 @@ pub fn summary(text: &str, partitions: &[DrawnPartition]) -> Result<(), String> 
 fn title(list: &Pane) -> Result<(), String> {
     let Some((subject, rest)) = list.title.split_once(": ") else { return Ok(()) };
     compare(rest.split(' ').next().unwrap_or_default(), subject, list.rows("STATE").len())
-}
-
-fn map_totals(map: &Pane, partitions: &[DrawnPartition]) -> Result<(), String> {
-    let Some(totals) = map.lines.iter().find_map(|line| line.trim().strip_prefix("leaders ")) else {
-        return Ok(());
-    };
-    let headings: Vec<&str> = map.lines[0].split_whitespace().collect();
-    compare(headings[0], headings[1], partitions.len())?;
-
-    let brokers = headings.windows(2).filter(|pair| pair[0] == "broker").map(|pair| pair[1]);
-    for (broker, total) in brokers.zip(totals.split_whitespace()) {
-        let led = partitions.iter().filter(|row| row.leader.value == broker.parse().ok());
-        compare(total, &format!("leaders on broker {broker}"), led.count())?;
-    }
-    Ok(())
 }
 
 /// Compares the selected topic with its partitions, if all of them are in sight with their replicas.

@@ -23,7 +23,7 @@ impl Page {
     /// Returns the start of the title of the first pane.
     pub fn title(self) -> String {
         match self {
-            Self::Overview => "Leaders and ISR".to_owned(),
+            Self::Overview => "Brokers".to_owned(),
             list => format!("{list:?}:"),
         }
     }
@@ -63,6 +63,8 @@ pub struct Frame {
     /// Lines above the first pane, which include the verdict.
     pub head: String,
     pub panes: Vec<Pane>,
+    /// Bottom borders of all panes, with their remarks.
+    pub bottom_borders: String,
 }
 
 impl Frame {
@@ -76,11 +78,16 @@ impl Frame {
                 panes.push(pane(&grid[top..], left));
             }
         }
-        Self { head: text.chars().take_while(|symbol| *symbol != '╭').collect(), panes }
+        let head = text.chars().take_while(|symbol| *symbol != '╭').collect();
+        Self { head, panes, bottom_borders: text.lines().filter(|line| line.starts_with('╰')).collect() }
     }
 
     pub fn shows(&self, page: Page) -> bool {
-        self.panes.first().is_some_and(|pane| pane.title.starts_with(&page.title()))
+        let has_title = |pane: &Pane| pane.title.starts_with(&page.title());
+        // Only the brokers of the overview have no number in their title.
+        self.panes
+            .first()
+            .is_some_and(|pane| has_title(pane) && (page == Page::Overview) == (pane.title == "Brokers"))
     }
 
     /// Returns the first line of the verdict, which follows the header and the tabs.

@@ -29,6 +29,7 @@ pub fn check(frame: &Frame, truth: &Truth) -> Result<(), String> {
         for (state, counted) in counts::PROBLEMS.into_iter().zip(kinds) {
             compare(&counts::stated(&frame.head, state).sum::<usize>().to_string(), counted, "", truth)?;
         }
+        broker_bars(&frame.panes[0], truth)?;
     }
     lists(frame, truth)?;
     if !truth.has_majority {
@@ -58,6 +59,30 @@ fn min_isr(drawn: &str, partition: &str, truth: &Truth) -> Result<(), String> {
     let found = &truth.partitions[partition];
     let is_true = shows_count(drawn, found.min_isr.min(found.replicas.len()), !truth.has_majority);
     require(is_true, || format!("min ISR of {partition} is not {drawn}"))
+}
+
+/// Checks rows such as `2  up  ▇▇▃▃  1 leader  3 replicas`.
+fn broker_bars(pane: &Pane, truth: &Truth) -> Result<(), String> {
+    static ROW: LazyLock<Regex> =
+        LazyLock::new(|| sentence(r"^ *(\d+) .* # leaders? +>?# (replica|out of sync)"));
+    for line in &pane.lines {
+        let (_, [node, leaders, count, kind]) =
+            ROW.captures(line).ok_or_else(|| format!("no broker in {line}"))?.extract();
+        let node = node.parse().expect("a node id");
+        compare(leaders, Counted::LedBy(node), "", truth)?;
+        if kind == "replica" {
+            compare(count, Counted::HostedBy(node), "", truth)?;
+        }
+        let out_of_sync = if kind != "replica" {
+            count
+        } else if line.contains('?') {
+            "?"
+        } else {
+            "0"
+        };
+        compare(out_of_sync, Counted::OutOfSyncOn(node), "", truth)?;
+    }
+    Ok(())
 }
 
 fn lists(frame: &Frame, truth: &Truth) -> Result<(), String> {

@@ -1,8 +1,15 @@
-//! Reads the partitions that a frame draws, on the map or in a table.
+//! Reads the partitions that a frame draws, on the overview or in a table.
 
 use std::collections::BTreeSet;
+use std::sync::LazyLock;
 
-use super::frame::{Drawn, Frame, Page, Pane, TableRow};
+use regex::Regex;
+
+use super::frame::{Drawn, Frame, TableRow};
+
+/// Row of the overview, such as `orders-0  leader 1→2, epoch 0→1  2,3 ✕1`.
+static OVERVIEW_ROW: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(\S+) +leader (\S+), epoch (\S+) +(\S+)").unwrap());
 
 /// Nodes of a default dev cluster.
 const NODES: [u64; 3] = [1, 2, 3];
@@ -25,8 +32,8 @@ pub struct DrawnPartition {
 pub fn parse(frame: &Frame) -> Vec<DrawnPartition> {
     let mut partitions = Vec::new();
     for pane in &frame.panes {
-        if pane.title.starts_with(&Page::Overview.title()) {
-            partitions.extend(pane.lines.iter().filter_map(|line| from_map(pane, line)));
+        if pane.title == "Topics" {
+            partitions.extend(pane.lines.iter().filter_map(|line| from_overview(line)));
         }
         for row in pane.rows("PART") {
             // The details of a topic follow the list of topics, and have its name as their title.
@@ -58,48 +65,20 @@ fn ids(cell: &str) -> BTreeSet<u64> {
     list.split(',').filter_map(|id| id.parse().ok()).collect()
 }
 
-fn from_map(map: &Pane, line: &str) -> Option<DrawnPartition> {
-    let name = line.split_whitespace().next().filter(|name| name.contains('-'))?;
-    let headings = &map.lines[0];
-    let epoch_end = headings.find("epoch")? + "epoch".len();
-    let up_to_epoch: String = line.chars().take(epoch_end).collect();
-    let (replicas, epoch) = up_to_epoch.rsplit_once(' ')?;
-
-    let brokers_with = |symbol| brokers_at(headings, replicas, symbol);
-    let leaders = BTreeSet::from_iter(brokers_with('●'));
-    assert!(leaders.len() <= 1, "several leaders: {line}");
-    let leader = leaders.first().copied();
-    let unknown_replicas = BTreeSet::from_iter(brokers_with('?'));
-
-    let shaft = brokers_with('─');
-    let rightwards = shaft.first().copied().zip(brokers_with('▶').pop());
-    let arrow = rightwards.or(shaft.last().copied().zip(brokers_with('◀').pop()));
-    assert!(arrow.is_none_or(|(_, to)| Some(to) == leader), "the arrow misses the leader: {line}");
-
+fn from_overview(line: &str) -> Option<DrawnPartition> {
+    let (_, [name, leader, epoch, isr]) = OVERVIEW_ROW.captures(line)?.extract();
+    let members = |is_unknown: bool| {
+        let marked = isr.split(',').filter(|id| id.ends_with('?') == is_unknown);
+        marked.filter_map(|id| id.trim_end_matches('?').parse().ok()).collect()
+    };
     Some(DrawnPartition {
         name: name.to_owned(),
-        leader: Drawn {
-            before: arrow.map(|(from, _)| Some(from)),
-            value: leader,
-            is_unknown: leader.is_none() && !unknown_replicas.is_empty(),
-        },
+        leader: Drawn::parse(leader),
         epoch: Some(Drawn::parse(epoch)),
-        isr: brokers_with('○').into_iter().chain(leader).collect(),
-        unknown_replicas,
-        lacks_replicas: Some(replicas.contains('✕')),
+        isr: members(false),
+        unknown_replicas: members(true),
+        lacks_replicas: Some(line.contains('✕')),
         is_below_min_isr: line.contains("ISR"),
         is_offline: line.contains("offline"),
     })
-}
-
-/// Returns the broker with the nearest heading for each occurrence of a symbol, from left to right.
-fn brokers_at(headings: &str, line: &str, symbol: char) -> Vec<u64> {
-    let mut brokers = Vec::new();
-    for (column, _) in line.chars().enumerate().filter(|(_, drawn)| *drawn == symbol) {
-        let titles = headings.match_indices("broker ");
-        let nearest = titles.min_by_key(|(start, word)| column.abs_diff(start + word.len() / 2));
-        let id = nearest.and_then(|(start, _)| headings[start..].split(' ').nth(1)?.parse::<u64>().ok());
-        brokers.push(id.expect("each broker has a heading"));
-    }
-    brokers
 }

@@ -26,12 +26,14 @@ const QUORUM: &str = "\
 │     2         2    03:04:26    13.4s so far      │";
 
 const MAP: &str = "\
-╭─ Leaders and ISR ──────────────────────────────────────╮
-│ 1 partition   broker 1   broker 2   broker 3   epoch   │
-│▌orders-0         ✕ ───────▶ ●          ○         0→1   │
-│ leaders          0          1          0               │
+╭─ Brokers ──────────────────────────────────────────────╮
+│ 1  down 12s  ░░░░░░░░  0 leaders   1 out of sync       │
+│ 2  up        ▇▇▇▇▇▇▇▇  1 leader    1 replica       1ms │
 ╭─ Controller ───────────────────────────────────────────╮
-│ node 1, epoch 1 ━━━━━━━━━━━━━┫ node 2, epoch 2 ━━━ 42s │";
+│ node 1, epoch 1 ━━━━━━━━━━━━━┫ node 2, epoch 2 ━━━ 42s │
+╭─ Topics ───────────────────────────────────────────────╮
+│▌▾ orders        -   1   -                2 of 3        │
+│     orders-0   leader 1→2, epoch 0→1     2,3 ✕1        │";
 
 const DETAILS: &str = "\
 ╭─ Brokers: 1 ────────────────────────────────────────────────────────────╮
@@ -123,10 +125,9 @@ fn map_with_one_wrong_detail_is_rejected() {
     let mistakes = [
         ("0→1", "  1"),
         ("0→1", "0→2"),
-        ("○", "✕"),
-        ("○", "?"),
-        ("───────▶ ●          ○", "         ● ◀─────── ○"),
-        ("0          1", "1          1"),
+        ("2,3 ✕1", "2 ✕1,3"),
+        ("2,3 ✕1", "2,3? ✕1"),
+        ("leader 1→2", "leader 3→2"),
         ("node 1", "node 3"),
         ("epoch 2", "epoch 3"),
         ("node 2, epoch 2", "no controller !"),
@@ -188,7 +189,12 @@ fn group_with_one_wrong_detail_is_rejected() {
 
 #[test]
 fn verdict_with_a_wrong_count_is_rejected() {
-    let mistakes = [("1 partition under", "2 partitions under"), ("none offline", "1 offline")];
+    let mistakes = [
+        ("1 partition under", "2 partitions under"),
+        ("none offline", "1 offline"),
+        ("0 leaders", "1 leaders"),
+        ("1 out of sync", "1 replica    "),
+    ];
     assert_finds(&format!("{HEAD}{MAP}"), &mistakes, |frame| numbers::check(frame, &after_failover()));
 
     let verdict = Verdict::parse(&Frame::parse(HEAD));

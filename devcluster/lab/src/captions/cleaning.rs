@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use kr_monitor::format::counted;
+use kr_monitor::format::{count, counted};
 use kr_wire::ids::Offset;
 
 use crate::cast::BROKERS;
@@ -21,6 +21,19 @@ pub(crate) fn segments_roll(seen: &Observed) -> Option<String> {
         "The log is {}, each a file that is named after its first offset. Only the last one, the active segment, takes \
          writes; when it is full, the log rolls to a new one.",
         counted(files.segments.len() as i64, "segment"),
+    ))
+}
+
+pub(crate) fn fetch_uses_index(seen: &Observed) -> Option<String> {
+    let lookup = seen.lookup.as_ref()?;
+    let start = lookup.start()?;
+    Some(format!(
+        "The names of the files show the segment that starts at offset {}. Its index is sparse and lacks offset {}, so the \
+         fetch jumps to the entry before it, offset {} at byte {}, and reads on from there.",
+        lookup.segment,
+        lookup.wanted,
+        start.offset,
+        count(start.position as i64),
     ))
 }
 

@@ -61,17 +61,26 @@ pub(crate) fn controller_returns(seen: &Observed) -> Option<String> {
     ))
 }
 
-pub(crate) fn zombie_appends(seen: &Observed) -> Option<String> {
+pub(crate) fn two_are_active(seen: &Observed) -> Option<String> {
     let election = seen.successor()?;
     let zombie = seen.cast.controller;
-    let tail = [seen.diverged(Log::Metadata, zombie), seen.truncated(Log::Metadata, zombie)].concat();
     Some(format!(
-        "Controller {zombie} believed that it was active, and appended {} for the topic, which nobody could fetch. {}the \
-         others elected controller {} in epoch {}, and their logs went on without them.",
-        how_many(&tail)?,
+        "{}the others elected controller {} in epoch {}, so two controllers believe that they are active. Controller \
+         {zombie} has appended {} for the topic, which nobody could fetch.",
         after(seen, election),
         election.node,
         election.epoch,
+        how_many(&seen.diverged(Log::Metadata, zombie))?,
+    ))
+}
+
+pub(crate) fn zombie_resigns(seen: &Observed) -> Option<String> {
+    let zombie = seen.cast.controller;
+    let node = seen.node(zombie).filter(|node| node.is_running())?;
+    node.quorum.as_deref().filter(|role| *role != "leader")?;
+    Some(format!(
+        "No majority has fetched from controller {zombie} for 3s, so it has resigned. It cannot win an election while it is \
+         cut off, and it still has the records that were never committed.",
     ))
 }
 

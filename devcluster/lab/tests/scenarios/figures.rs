@@ -1,11 +1,14 @@
 //! Compares the captions of each scenario with the metadata log and the replicas, as `files` reads them.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use bytes::Buf;
 use kr_lab::{TOPIC, scenario};
-use kr_monitor::lab::scenario::{PicturePane, ScenarioId};
+use kr_monitor::lab::scenario::{Cue, Gauge, PicturePane, ScenarioId};
+use kr_monitor::replicated_log::ReplicatedLog;
 use kr_text::duration::parse_duration;
+use kr_wire::ids::NodeId;
 use regex::Regex;
 
 use crate::bars;
@@ -180,6 +183,21 @@ async fn partition_leader_dies() {
 }
 
 #[tokio::test]
+async fn session_of_a_dead_leader_runs_out_in_view() {
+    player::play(&scenario(ScenarioId::LeaderDies), async |player| {
+        assert_eq!(player.play_steps(1).await[0].picture.cues, []);
+        player.press_enter().await;
+
+        for at_most in [9, 4].map(Duration::from_secs) {
+            let is_due = |cue: &Cue| matches!(cue.gauge, Some(Gauge::Timer { left, .. }) if left <= at_most);
+            player.wait(|progress| progress.current_step().picture.cues.iter().any(is_due)).await;
+        }
+        player.wait(|progress| progress.current_step().picture.cues.is_empty()).await;
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn active_controller_dies() {
     play(ScenarioId::ControllerDies, |played| {
         let controllers = played.controllers();
@@ -191,6 +209,8 @@ async fn active_controller_dies() {
         let shown = played.says(1, &["After *", &election, "had the * records"]);
         played.assert_took(1, &shown[0], new.time_ms);
         assert_eq!(number(&shown[1]) as i64, new.offset);
+        let votes = [101, 102, 103].map(|id| (NodeId(id), id != old.node));
+        assert_eq!(played.steps[1].picture.cues[0].gauge, Some(Gauge::Votes(votes.into())));
 
         let last = controllers.last().unwrap();
         let learned = format!("Controller {} learned of epoch {}", old.node, last.epoch);
@@ -218,16 +238,21 @@ async fn zombie_controller() {
 
         let epoch = format!("epoch {}", last.epoch);
         played.says(2, &[&format!("Controller {} committed", last.node), &epoch, "2 of the 3", &zombie]);
-        played.says(3, &[&zombie, &epoch, "truncated its 2 records", &format!("controller {}", last.node)]);
+        played.says(3, &[&zombie.to_lowercase(), "for 3s"]);
+        played.says(4, &[&zombie, &epoch, "truncated its 2 records", &format!("controller {}", last.node)]);
 
         // The bars have been compared with the files, in which the zombie had these records.
         let index = (old.node - 101) as usize;
-        let [diverged, healed] = [2, 3].map(|step| bars::logs(&played.steps[step].picture)[0]);
+        let [both, diverged, healed] = [1, 3, 4].map(|step| bars::logs(&played.steps[step].picture)[0]);
+        let active =
+            |log: &ReplicatedLog| log.replicas.iter().filter(|replica| replica.role == "active").count();
+        assert_eq!([both, diverged].map(active), [2, 1]);
+
         let tail = diverged.diverged(&diverged.replicas[index]).unwrap();
         assert_eq!((tail.start.0, tail.end.0), (new.offset, new.offset + 2));
         assert_eq!(healed.replicas[index].truncated, Some(tail));
         let row = format!("{} {} new topic lost never committed: truncated", new.offset, old.epoch);
-        assert!(played.table(3).contains(&row), "{:#?}", played.table(3));
+        assert!(played.table(4).contains(&row), "{:#?}", played.table(4));
 
         for voter in [101, 102, 103] {
             let log = files::metadata_log(&played.directory, voter, TOPIC);
@@ -310,6 +335,11 @@ async fn acks_one_against_acks_all() {
             assert_eq!(played.ledger(node, "acks=all").missing(), 0, "on node {node}");
         }
 
+        // The table and the probe's line have one count, also while the records are being lost.
+        let shown = played.steps[1].picture.probes[0].report.counts.lost;
+        let row = played.table(1).into_iter().find(|row| row.starts_with("acks=1"));
+        assert_eq!(row.map_or(0, |row| number(row.split(' ').nth(1).unwrap())), shown);
+
         let rows = played.table(2);
         assert_eq!(
             rows.last().unwrap(),
@@ -391,12 +421,15 @@ async fn consumer_dies() {
         let [partition, offsets] = bars::logs(&played.steps[2].picture)[..] else { panic!("two logs") };
         let coordinator = offsets.replicas.iter().position(|replica| replica.is_leader).unwrap() as i32 + 1;
         played.says(0, &["every 5s", &offsets.name, &format!("broker {coordinator}")]);
-        played.says(1, &[]);
+        played.says(1, &["A kept partitions 0 and 1", "B took 2 and 3"]);
+        assert_eq!(played.table(1), ["consumer A 0,1,2,3 0,1", "consumer B - 2,3"]);
+        assert_eq!(played.table(2)[1], "consumer B 2,3 0,1,2,3");
         let shown = played.says(2, &["timeout of 6s", "default is 45s", "offset *", "* records again"]);
 
-        // The keys of commits have the versions 0 and 1. Their values start with a version and the offset.
+        // The keys of commits have the versions 0 and 1, and end with the partition. Their values start with a version and the offset.
         let records = files::records(&played.directory, coordinator, &offsets.name).into_iter();
-        let commits = records.filter(|record| record.key.as_ref().unwrap()[1] < 2);
+        let commits = records
+            .filter(|record| record.key.as_ref().is_some_and(|key| key[1] < 2 && key.ends_with(&[0; 4])));
         let commits = Vec::from_iter(commits.map(|record| (&record.value.unwrap()[2..]).get_u64()));
 
         let [first, second] = [0, 1].map(|index| partition.readers[index].read.clone().unwrap());
@@ -411,8 +444,13 @@ async fn consumer_dies() {
 async fn log_is_cleaned() {
     play(ScenarioId::LogCleaned, |played| {
         played.says(0, &["5 segments"]);
-        played.says(1, &["3.4 MB", "offset 5", "5 minutes"]);
-        played.says(2, &["removed 9 records", "15s"]);
+        let byte = played.says(1, &["starts at offset 5", "lacks offset 8", "offset 7 at byte *"]);
+        assert!((400_000..401_000).contains(&number(&byte[0])), "two records of 200 kB precede it");
+        let indexed =
+            played.table(1).into_iter().filter(|row| row.contains("->")).map(|row| row[..1].to_owned());
+        assert_eq!(Vec::from_iter(indexed), ["7", "9"]);
+        played.says(2, &["3.4 MB", "offset 5", "5 minutes"]);
+        played.says(3, &["removed 9 records", "15s"]);
 
         let expected = [
             "00000000000000000000.log deleted 0 - 1 - 2 - 3 - 4 -",
@@ -421,7 +459,7 @@ async fn log_is_cleaned() {
             "00000000000000000015.log compacted 15 - 16 - 17 d 18 a 19 b",
             "00000000000000000020.log active 20 c 21 a",
         ];
-        assert_eq!(played.table(2), expected);
+        assert_eq!(played.table(3), expected);
         assert_eq!(played.table(0)[1], "00000000000000000005.log closed 5 c 6 a 7 f 8 d 9 a");
 
         for broker in [1, 2, 3] {

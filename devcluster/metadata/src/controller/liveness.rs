@@ -95,6 +95,11 @@ impl Liveness {
         image.brokers().filter(|b| !b.fenced).filter_map(end).min()
     }
 
+    /// Returns the end of each broker's session.
+    pub fn ends(&self) -> BTreeMap<NodeId, Mono> {
+        self.sessions.iter().map(|(id, session)| (*id, session.ends)).collect_map()
+    }
+
     /// Stores the offset of a broker's registration record.
     pub fn set_registered_at(&mut self, id: NodeId, offset: Offset) {
         self.registered_at.insert(id, offset);

@@ -35,8 +35,11 @@ mod settings;
 mod tests;
 mod update_features;
 
-use kr_wire::ids::Offset;
+use std::collections::BTreeMap;
+
+use kr_wire::ids::{NodeId, Offset};
 use kr_wire::metadata_records::MetadataRecord;
+use kr_wire::time::Mono;
 use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::SeedableRng;
 
@@ -85,6 +88,11 @@ impl Controller {
     /// Returns the image. On an active controller, it includes records that are not committed yet.
     pub fn image(&self) -> &Image {
         &self.image
+    }
+
+    /// Returns the end of each broker's session. Only the active controller has sessions.
+    pub fn session_ends(&self) -> BTreeMap<NodeId, Mono> {
+        self.liveness.ends()
     }
 
     /// Replaces the image by a committed one. Called while the controller is inactive.

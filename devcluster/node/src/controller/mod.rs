@@ -1,7 +1,7 @@
 //! Driver of the controller's state machine. While this node leads the quorum, it passes requests to the state machine,
 //! appends the resulting records, and sends the responses after the records are committed.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use kr_metadata::controller::{Call, Controller, ControllerConfig, MutationBudget, Outcome, QuorumKind};
 use kr_wire::error_code::ErrorCode;
@@ -81,6 +81,10 @@ impl ControllerState {
 
     pub(crate) fn is_active(&self) -> bool {
         self.active
+    }
+
+    pub(crate) fn session_ends(&self) -> BTreeMap<NodeId, Mono> {
+        self.machine.session_ends()
     }
 
     pub(crate) fn next_deadline(&self) -> Option<Mono> {

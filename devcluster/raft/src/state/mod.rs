@@ -89,7 +89,7 @@ impl State {
     }
 
     /// Returns the time of the next transition by timeout. `None` for a leader, whose timers are separate.
-    fn election_deadline(&self) -> Option<Mono> {
+    pub(crate) fn election_deadline(&self) -> Option<Mono> {
         match self {
             Self::Unattached(state) => state.election_deadline,
             Self::Prospective(state) => Some(state.election_deadline),

@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use kr_client::produce::Acks;
+use kr_wire::ids::NodeId;
 
 use super::report::Report;
 use crate::replicated_log::ReplicatedLog;
@@ -119,10 +120,37 @@ pub enum StepState {
 /// Observed state of a scenario's cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Picture {
+    /// Causes of what happens next, or has just happened. They stand above the panes.
+    pub cues: Vec<Cue>,
     /// Panes, the most important one first. A small screen leaves out the last ones.
     pub panes: Vec<PicturePane>,
     /// Producers that write all the time.
     pub probes: Vec<ProbeView>,
+}
+
+/// Line about a timer or an election.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Cue {
+    /// Node or consumer, such as `controller 101`.
+    pub subject: String,
+    /// Its state, up to the gauge: `active in epoch 1; resigns in`.
+    pub text: String,
+    /// Quantity that follows the text.
+    pub gauge: Option<Gauge>,
+}
+
+/// Quantity of a [`Cue`].
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Gauge {
+    /// Timer that runs out.
+    Timer {
+        /// Time until it does.
+        left: Duration,
+        /// Its whole length.
+        length: Duration,
+    },
+    /// Each voter with true if it has granted its vote.
+    Votes(Vec<(NodeId, bool)>),
 }
 
 /// Part of a [`Picture`].

@@ -1,7 +1,7 @@
 //! Selects the topics that each poll for throughput measures, and derives their writes from two measurements. Pure.
 //!
 //! A poll covers a limited number of partitions. The displayed topics come first. The others are measured in turns, and
-//! only while the list is sorted or filtered by a measured column.
+//! only while the order or the filter of the list depends on them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -88,7 +88,11 @@ impl ThroughputScan {
         request.sizes_denied = self.sizes_denied.as_ref().map(|(_, reason)| reason.clone());
         let min_interval = if shown.measures_sum { SUM_SPAN_MIN } else { SPAN_MIN };
         self.add_longest_waiting(displayed, min_interval, &mut request);
-        self.add_longest_waiting(others, min_interval, &mut request);
+        // For the overview, the turns of the others cause no poll of their own while a recent one has run.
+        let is_due = |last: &Mono| *last + SUM_SPAN_MIN <= now;
+        if !shown.measures_sum || !request.topics.is_empty() || self.polled.values().all(is_due) {
+            self.add_longest_waiting(others, min_interval, &mut request);
+        }
         request
     }
 
@@ -295,6 +299,20 @@ mod tests {
     #[test]
     fn topics_are_measured_less_often_for_a_sum() {
         assert_eq!(rounds(&DisplayedContent { measures_sum: true, ..shown("c", false) }), ["c", "", ""]);
+    }
+
+    #[test]
+    fn other_topics_add_no_poll_to_those_for_a_sum() {
+        let (topics, mut scan) = (topics("abc", PARTITIONS_PER_POLL), ThroughputScan::default());
+        let shown =
+            DisplayedContent { measures_sum: true, measures_all: true, ..DisplayedContent::default() };
+        let polled = [0, 2, 4, 6, 8, 10, 12].map(|second| {
+            let request = scan.next(&topics, &shown, at(second));
+            let count = request.topics.len();
+            scan.learn(request, vec![Ok(Vec::new()); count]);
+            count
+        });
+        assert_eq!(polled, [1, 0, 0, 1, 0, 0, 1]);
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use kr_health::Cause;
 use kr_health::nodes::Process;
 use kr_health::{BrokerEvidence, BrokerState, CauseKind, is_leader_lost};
 use kr_wire::ids::NodeId;
@@ -27,6 +28,21 @@ impl ClusterState {
     /// Returns the mean of the recent response times of a broker that answers.
     pub fn response_time(&self, id: NodeId) -> Option<Duration> {
         self.watched.nodes.as_ref()?.value.0.response_times.mean(id).filter(|_| !self.is_silent(id))
+    }
+
+    /// Returns true if the diagnosis has evidence that the quorum cannot commit.
+    pub fn has_lost_majority(&self) -> bool {
+        self.alarms().iter().any(|cause| cause.kind == CauseKind::QuorumLost)
+    }
+
+    /// Returns true if a broker stays far slower than its peers.
+    pub fn is_slow(&self, id: NodeId) -> bool {
+        let Some(seen) = self.watched.nodes.as_ref().filter(|_| self.response_time(id).is_some()) else {
+            return false;
+        };
+        let is_named = |cause: &Cause| cause.kind == CauseKind::SlowBroker && cause.scope.nodes.contains(&id);
+        self.alarms().iter().any(is_named)
+            && seen.value.0.response_times.slow().iter().any(|slow| slow.id == id)
     }
 
     /// Returns true if the process of a broker has ended.

@@ -1,105 +1,98 @@
-//! Map of leaders and ISRs, with a column for each broker and a row for each partition or topic.
+//! Topics on the overview, with the partitions of the open ones.
 //!
 //! ```text
-//!               broker 1   broker 2   broker 3   epoch     records/s
-//!               down 42s
-//!  orders-0        ✕ ───────▶ ●          ○         0→1   ▂▃▅▁▂▃  4.0
-//!  orders-1        ✕          ●          ○           0   ▃▂▃▅▃▂  5.0
-//!  leaders         0          2          0
+//! ╭─ Topics ──── leaders on  1   2   3      ISR, ✕ out        records/s ─╮
+//! │ ▾ clicks                 1   -   1      2 of 3      ▃▅▅▅▁▅     4,700 │
+//! │     clicks-1   leader 2→3, epoch 3→4    3,1 ✕2      ▂▃▃▃▁▃     2,300 │
+//! │ ▸ 36 idle topics                        in sync                      │
 //! ```
-//!
-//! A large cluster has its totals first.
 
-mod headings;
 mod painter;
 mod rows;
-mod totals;
 mod traffic;
 
-use std::collections::BTreeSet;
-
+use kr_monitor::format;
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
 use super::widgets::{Pane, paragraph, scrollbar};
 use super::{list, text};
-use crate::layout::map::HeadLine;
-use crate::layout::{self, below};
+use crate::layout::below;
 use crate::model::Model;
 use crate::model::page_age::page_age;
-use crate::model::placement::ReplicaRole;
 use crate::tables::map::MAP;
-use crate::theme::{Theme, Tone};
+use crate::theme::{Part, Tone};
 use painter::MapPainter;
-pub use painter::symbol;
-
-const TITLE: &str = "Leaders and ISR";
-/// Width of the corners, rules and blanks around the title and the legend.
-const BORDER_WIDTH: usize = 10;
 
 /// Draws the pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
     let list = model.list();
-    let body = layout::map::rows(model, area);
+    let title = if model.map.has_topic_rows { "Topics" } else { "Partitions" };
+    let hint = list.out_of_sight(usize::from(area.height.saturating_sub(2)));
+    let body = Pane::new(theme, title).remark(remark(model)).hint(hint).draw(frame, area);
+    if list.rows.is_empty() {
+        let line = theme.line(why_empty(model), Tone::Dim).centered();
+        return paragraph(frame, theme, below(body, body.height / 2), vec![line], 0);
+    }
 
     let mut painter = MapPainter::new(frame.buffer_mut(), model, area);
     painter.chart_scale = traffic::ChartScale::new(&painter, body.height);
-    draw_head(&mut painter);
+    draw_headings(&mut painter);
     for ((position, row), line) in list.rows.iter().enumerate().skip(list.top).zip(body.rows()) {
         painter.start_line(line.y, model.picked.is_none() && position == list.position);
         rows::draw(&mut painter, *row);
     }
-    if !list.rows.is_empty() && !layout::map::has_totals_first(model) {
-        painter.start_line(body.bottom(), false);
-        totals::draw_leaders(&mut painter);
-    }
-
-    let room = usize::from(area.width).saturating_sub(TITLE.len() + BORDER_WIDTH);
-    let legend = legend(theme, &painter.roles_in_use, room);
-    let mut pane = Pane::new(theme, TITLE).note(legend).remark(remark(model));
-    if model.cluster_state().are_isrs_current() {
-        pane = pane.subtitle(text::outdated(theme, page_age(model)));
-    }
-    pane.hint(list.out_of_sight(usize::from(body.height))).draw(frame, area);
     scrollbar(frame, theme, body, list.top, list.rows.len());
-
-    if list.rows.is_empty() {
-        let line = theme.line(why_empty(model), Tone::Dim).centered();
-        paragraph(frame, theme, below(body, body.height / 2), vec![line], 0);
-    }
 }
 
-/// Draws the lines above the rows.
-fn draw_head(painter: &mut MapPainter<'_>) {
-    headings::draw(painter);
-    for (y, line) in (painter.columns.name.y + 1..).zip(layout::map::head_lines(painter.model)) {
-        painter.start_line(y, false);
-        match line {
-            HeadLine::States => headings::draw_states(painter),
-            _ if painter.model.list().rows.is_empty() => {}
-            HeadLine::Leaders => totals::draw_leaders(painter),
-            HeadLine::OutOfSync => totals::draw_out_of_sync(painter),
-            HeadLine::Rule => painter.rule(),
+/// Draws the headings into the top border.
+fn draw_headings(painter: &mut MapPainter<'_>) {
+    const LEADERS: &str = " leaders on";
+    let model = painter.model;
+    let theme = model.theme;
+    let columns = painter.columns.clone();
+
+    if model.map.has_topic_rows && columns.brokers.is_empty() {
+        painter.put(columns.leader.x - 1, &theme.dim(" partitions "));
+    } else if model.map.has_topic_rows {
+        let label =
+            if usize::from(columns.name.width) > " Topics ".len() + LEADERS.len() { LEADERS } else { " on" };
+        painter.right(columns.name, &theme.dim(label));
+        for (id, cell) in &columns.brokers {
+            let width = usize::from(cell.width);
+            painter.put(cell.x, &theme.span(format!("{:>width$} ", id.0), Part::Head));
         }
     }
+
+    let has_missing = model.cluster_state().counts.under_replicated > 0;
+    let legend = if has_missing { format!(", {} out", theme.symbols().out_of_sync) } else { String::new() };
+    painter.put(columns.isr.x - 1, &theme.dim(format!(" ISR{legend} ")));
+    traffic::draw_heading(painter);
 }
 
-/// Returns the meanings of the symbols, closer together if the room demands it.
-fn legend(theme: Theme, roles: &BTreeSet<ReplicaRole>, room: usize) -> Line<'static> {
-    let entries: Vec<String> =
-        roles.iter().map(|role| format!("{} {}", symbol(theme, *role), role.label())).collect();
-    let spaced = entries.join("  ");
-    theme.line(if text::columns_of(&spaced) <= room { spaced } else { entries.join(" ") }, Tone::Dim)
+/// Returns the age of the leaders and ISRs if they may be outdated.
+fn age(model: &Model) -> Span<'static> {
+    let theme = model.theme;
+    let cluster = model.cluster_state();
+    if cluster.are_isrs_current() || cluster.topics_as_of.is_none() {
+        return text::outdated(theme, page_age(model));
+    }
+    match cluster.lost_since().or_else(|| cluster.quorum_lost_since()) {
+        Some(since) => {
+            theme.span(format!("last known, {} old", format::seconds(cluster.now.since(since))), Tone::Warn)
+        }
+        None => theme.span("last known", Tone::Warn),
+    }
 }
 
-/// Returns the user's filter, order and marks, and the topics that the map leaves out.
+/// Returns the age of outdated rows, the user's filter, order and marks, and the topics that are left out.
 fn remark(model: &Model) -> Line<'static> {
     let theme = model.theme;
     let list = model.list();
 
-    let mut parts = Vec::new();
+    let mut parts = Vec::from_iter(Some(Line::from(age(model))).filter(|age| age.width() > 0));
     if !list.filter.is_empty() {
         parts.push(theme.line(format!("filter: {}", list.filter.text()), Tone::Note));
     }

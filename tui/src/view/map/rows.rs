@@ -1,32 +1,28 @@
-//! Rows of the map: a partition with a symbol for each replica, or a topic with one for each broker. Only the
-//! selected topic shows numbers.
+//! Rows of the overview's topics: a topic with its leaders on each broker, a partition, or the idle topics.
 
 use kr_client::admin::TopicPartition;
+use kr_monitor::format;
 use kr_monitor::format::words::text_or;
 use kr_monitor::snapshot::Partition;
-use kr_wire::ids::NodeId;
 use ratatui::layout::Rect;
-use ratatui::style::Style;
-use ratatui::text::Span;
+use ratatui::text::{Line, Span};
 
-use super::painter::{MapPainter, centered, number_within, symbol};
+use super::painter::{MapPainter, number_within};
 use super::traffic;
 use crate::layout::map::INDENT;
-use crate::model::placement::ReplicaRole::{self, Adding, InSync, Leader, OutOfSync, Removing, Unknown};
-use crate::tables::map::{MAP, topic_index};
+use crate::model::overview;
+use crate::model::placement::{IsrSize, Placement, ReplicaRole};
+use crate::tables::map::{IDLE_ROW, MAP, topic_index};
 use crate::tables::{Entity, RowId, partitions, recent};
-use crate::theme::{Part, Theme, Tone};
-use crate::view::text::{changed, columns_of, shorten_middle};
-
-/// Roles in the order in which they get the room of a narrow cell.
-const BY_IMPORTANCE: [ReplicaRole; 6] = [OutOfSync, Unknown, Adding, Removing, Leader, InSync];
-
-/// Number of replicas in each role.
-type RoleCounts = [usize; ReplicaRole::ALL.len()];
+use crate::theme::{Part, Tone};
+use crate::view::text::{changed, fit, shorten_middle};
 
 /// Draws a row into the current line.
 pub fn draw(painter: &mut MapPainter<'_>, row: RowId) {
     let model = painter.model;
+    if row == IDLE_ROW {
+        return draw_idle(painter);
+    }
     let Some(entity) = (MAP.entity)(model.cluster_state(), row) else { return };
 
     let mut x = painter.columns.name.x;
@@ -40,7 +36,7 @@ pub fn draw(painter: &mut MapPainter<'_>, row: RowId) {
 
     match entity {
         Entity::Partition(partition) => {
-            let indent = if model.map.has_topic_rows { INDENT } else { 0 };
+            let indent = if model.map.has_topic_rows { 2 * INDENT } else { 0 };
             draw_name(painter, x + indent, &partition.to_string());
             draw_partition(painter, &partition);
             let health = partitions::health(model.cluster_state(), row);
@@ -60,14 +56,35 @@ fn draw_name(painter: &mut MapPainter<'_>, x: u16, name: &str) {
     painter.put(x, &Span::raw(shorten_middle(&name, room, mark)));
 }
 
-fn style(theme: Theme, role: ReplicaRole) -> Style {
-    theme.tone(match role {
-        Leader => Tone::Plain,
-        InSync => Tone::Dim,
-        OutOfSync => Tone::Bad,
-        Unknown => Tone::Warn,
-        Adding | Removing => Tone::Note,
-    })
+fn draw_line(painter: &mut MapPainter<'_>, column: Rect, line: Line<'static>) {
+    let line = fit(line, column.width.saturating_sub(1), painter.model.theme.symbols().cut);
+    line.spans.iter().fold(column.x, |x, span| painter.put(x, span));
+}
+
+fn draw_fold_mark(painter: &mut MapPainter<'_>, x: u16, is_open: bool) {
+    let theme = painter.model.theme;
+    painter.put(x, &theme.dim(if is_open { theme.symbols().unfolded } else { theme.symbols().folded }));
+}
+
+fn draw_idle(painter: &mut MapPainter<'_>) {
+    let model = painter.model;
+    let columns = painter.columns.clone();
+    let x = columns.name.x + if model.list().marks.is_empty() { 0 } else { INDENT };
+
+    draw_fold_mark(painter, x, model.map.shows_idle);
+    painter.put(
+        x + INDENT,
+        &model.theme.dim(format::counted(model.map.idle_topics().len() as i64, "idle topic")),
+    );
+
+    let cluster = model.cluster_state();
+    let states = model.map.idle_topics().iter().filter_map(|index| Some(cluster.summary(*index)?.worst()));
+    let state = match states.max().filter(|worst| worst.is_problem()) {
+        Some(worst) => model.theme.span(worst.label(), partitions::tone(worst)),
+        None if overview::are_states_certain(cluster) => model.theme.dim("in sync"),
+        None => model.theme.dim("?"),
+    };
+    painter.put(columns.isr.x, &state);
 }
 
 fn draw_partition(painter: &mut MapPainter<'_>, name: &TopicPartition) {
@@ -75,84 +92,57 @@ fn draw_partition(painter: &mut MapPainter<'_>, name: &TopicPartition) {
     let cluster = painter.model.cluster_state();
     let columns = painter.columns.clone();
     let Some(partition) = cluster.partition(name) else { return };
-    let leader = partition.leader.filter(|_| cluster.is_leader_known(&partition));
-    let former = recent::leader(cluster, name);
 
-    let mut symbols = Vec::new();
-    for id in partition.replicas {
-        let Some(column) = painter.column_of.get(id) else { continue };
-        let roles = ReplicaRole::reported(&partition, cluster.reassignment(name), *id);
-        symbols.extend(roles.map(|role| (*column, role.verified(cluster, *id))));
-    }
-    symbols.sort_by_key(|(column, _)| *column);
-    for cell in symbols.chunk_by(|one, next| one.0 == next.0) {
-        let area = columns.brokers[cell[0].0].area;
-        let cell = &cell[..cell.len().min(usize::from(area.width))];
-        // The sign of a reassignment follows the symbol, which stays in the middle.
-        let mut x = centered(area, cell.len().saturating_sub(1));
-        for (_, role) in cell {
-            let is_new = *role == Leader && former.is_some();
-            let style = if is_new { theme.tone(Tone::Leader) } else { style(theme, *role) };
-            x = painter.put(x, &Span::styled(symbol(theme, *role), style));
-            painter.roles_in_use.insert(*role);
-        }
-    }
+    let value = |before: Option<String>, now: String| {
+        let tone = if before.is_some() { Tone::Leader } else { Tone::Plain };
+        theme.span(changed(theme, before, now), tone)
+    };
+    let text = |former_leader: Option<String>, former_epoch: Option<String>| {
+        let leader = match (partition.leader, partitions::doubtful_leader(cluster, &partition)) {
+            (None, _) => theme.span("none", Tone::Bad),
+            (_, Some(doubtful)) => theme.span(doubtful, Tone::Warn),
+            (Some(id), None) => value(former_leader, id.to_string()),
+        };
+        theme.dim("leader ")
+            + leader
+            + theme.dim(", epoch ")
+            + value(former_epoch, text_or(partition.epoch, "?"))
+    };
 
-    if !columns.leader.is_empty() {
-        draw_ids(painter, &partition, former);
-    } else if let Some((from, to)) = recent::former_leader(cluster, name).zip(leader) {
-        draw_arrow(painter, from, to);
-    }
-    draw_change(painter, columns.epoch, recent::epoch(cluster, name), text_or(partition.epoch, "?"));
+    let former_leader = recent::leader(cluster, name);
+    let wordings = [text(former_leader.clone(), recent::epoch(cluster, name)), text(former_leader, None)];
+    let fitting = wordings.into_iter().find(|line| line.width() < usize::from(columns.leader.width));
+    draw_line(painter, columns.leader, fitting.unwrap_or_else(|| text(None, None)));
+    let isr = isr_line(painter, name, &partition);
+    draw_line(painter, columns.isr, isr);
 }
 
-/// Draws a value, after its earlier one if there is room for both.
-fn draw_change(painter: &mut MapPainter<'_>, column: Rect, before: Option<String>, now: String) {
-    let theme = painter.model.theme;
-    let tone = if before.is_some() { Tone::Leader } else { Tone::Plain };
-    let mut text = changed(theme, before, now.clone());
-    if columns_of(&text) > usize::from(column.width) {
-        text = now;
-    }
-    painter.right(column, &theme.span(text, tone));
-}
-
-/// Draws the ids of the leader and the ISR, which shared columns do not show.
-fn draw_ids(painter: &mut MapPainter<'_>, partition: &Partition<'_>, former: Option<String>) {
+/// Returns the ISR, followed by the replicas that are out of sync, added or removed: `3,1 ✕2 +4`.
+fn isr_line(painter: &MapPainter<'_>, name: &TopicPartition, partition: &Partition<'_>) -> Line<'static> {
     let theme = painter.model.theme;
     let cluster = painter.model.cluster_state();
-    let columns = painter.columns.clone();
+    let roles = |id| {
+        ReplicaRole::reported(partition, cluster.reassignment(name), id)
+            .map(move |role| role.verified(cluster, id))
+    };
 
-    match partition.leader {
-        None => painter.right(columns.leader, &theme.span("none", Tone::Bad)),
-        Some(id) if cluster.is_leader_known(partition) => {
-            draw_change(painter, columns.leader, former, id.to_string())
-        }
-        Some(_) => painter.right(columns.leader, &theme.span("?", Tone::Warn)),
-    }
-
-    let doubt = |id: NodeId| if InSync.verified(cluster, id) == Unknown { "?" } else { "" };
+    let doubt = |id| if roles(id).any(|role| role == ReplicaRole::Unknown) { "?" } else { "" };
     let isr: Vec<String> = partition.isr.iter().map(|id| format!("{id}{}", doubt(*id))).collect();
-    painter.left(columns.isr, &theme.plain(format!("  {}", isr.join(","))));
-}
+    let mut line = theme.line(if isr.is_empty() { "none".to_owned() } else { isr.join(",") }, Tone::Plain);
 
-/// Draws an arrow from the former leader to the new one. It passes behind the replicas between them.
-fn draw_arrow(painter: &mut MapPainter<'_>, from: NodeId, to: NodeId) {
-    let theme = painter.model.theme;
-    let symbols = theme.symbols();
-    let middle = |id| Some(centered(painter.columns.brokers[*painter.column_of.get(&id)?].area, 1));
-    let Some((start, end)) = middle(from).zip(middle(to)).filter(|(start, end)| start != end) else { return };
-
-    let gap = if start.abs_diff(end) > 3 && painter.columns.brokers[0].area.width > 3 { 2 } else { 1 };
-    let (tip, head) =
-        if start < end { (end - gap, symbols.head_right) } else { (end + gap, symbols.head_left) };
-    let shaft: Vec<u16> = (start.min(tip)..=start.max(tip)).filter(|x| painter.is_clear(*x)).collect();
-
-    let style = theme.tone(Tone::Leader);
-    for x in shaft {
-        painter.put(x, &Span::styled(symbols.border.horizontal_top, style));
+    let marks = [
+        (ReplicaRole::OutOfSync, theme.symbols().out_of_sync, Tone::Bad),
+        (ReplicaRole::Adding, "+", Tone::Note),
+        (ReplicaRole::Removing, "-", Tone::Note),
+    ];
+    for (wanted, mark, tone) in marks {
+        let ids = partition.replicas.iter().filter(|id| roles(**id).any(|role| role == wanted));
+        let ids: Vec<String> = ids.map(ToString::to_string).collect();
+        if !ids.is_empty() {
+            line = line + theme.plain(" ") + theme.span(format!("{mark}{}", ids.join(",")), tone);
+        }
     }
-    painter.put(tip, &Span::styled(head, style));
+    line
 }
 
 fn draw_topic(painter: &mut MapPainter<'_>, x: u16, index: usize) {
@@ -164,50 +154,37 @@ fn draw_topic(painter: &mut MapPainter<'_>, x: u16, index: usize) {
         return;
     };
 
-    let is_unfolded = model.map.is_unfolded(summary.name());
-    painter.put(x, &theme.dim(if is_unfolded { theme.symbols().unfolded } else { theme.symbols().folded }));
+    draw_fold_mark(painter, x, model.map.is_open(cluster, index));
     draw_name(painter, x + INDENT, summary.name());
+    if columns.brokers.is_empty() {
+        painter.left(columns.leader, &theme.plain(format::count(summary.topic().len() as i64)));
+    }
+    for (id, cell) in &columns.brokers {
+        let count = match placement.leaders.get(id).copied().unwrap_or(0) {
+            0 => theme.dim("-"),
+            _ if !cluster.are_roles_known(*id) => theme.span("?", Tone::Warn),
+            count => theme.plain(number_within(count, usize::from(cell.width) - 1)),
+        };
+        painter.right(*cell, &count);
+    }
 
-    let mut cells = vec![RoleCounts::default(); columns.brokers.len()];
-    for ((id, role), count) in &placement.counts {
-        if let Some(column) = painter.column_of.get(id) {
-            cells[*column][role.verified(cluster, *id) as usize] += count;
-        }
-    }
-    for (column, counts) in columns.brokers.iter().zip(cells) {
-        if painter.is_selected() {
-            draw_counts(painter, column.area, counts);
-        } else if let Some(role) = BY_IMPORTANCE.into_iter().find(|role| counts[*role as usize] > 0) {
-            painter.center(column.area, &Span::styled(symbol(theme, role), style(theme, role)));
-            painter.roles_in_use.insert(role);
-        }
-    }
+    let isr = isr_size(painter, &placement);
+    painter.left(columns.isr, &isr);
     traffic::draw(painter, summary.name(), None, placement.worst);
 }
 
-/// Draws a cell such as `●4 ○8`. A narrow one has only the most important roles.
-fn draw_counts(painter: &mut MapPainter<'_>, area: Rect, counts: RoleCounts) {
+/// Returns the ISR of a topic's weakest partition, as in `2 of 3`.
+fn isr_size(painter: &MapPainter<'_>, placement: &Placement) -> Span<'static> {
     let theme = painter.model.theme;
-    let room = usize::from(area.width);
+    let cluster = painter.model.cluster_state();
+    let IsrSize { missing, replicas } = placement.weakest;
+    let text = format!("{} of {replicas}", replicas - missing);
 
-    // Each part consists of a symbol, a number and a blank.
-    let mut shown = [const { None }; ReplicaRole::ALL.len()];
-    let mut width = 0;
-    for role in BY_IMPORTANCE.into_iter().filter(|role| counts[*role as usize] > 0) {
-        let number = number_within(counts[role as usize], room.saturating_sub(1));
-        if width > 0 && width + number.len() + 2 > room {
-            break;
-        }
-        width += number.len() + 2;
-        shown[role as usize] = Some((role, number));
-    }
-
-    let last_start = area.right().saturating_sub(width.saturating_sub(1) as u16);
-    let mut x = centered(area, width.saturating_sub(2)).min(last_start);
-    for (role, number) in shown.into_iter().flatten() {
-        let style = style(theme, role);
-        x = painter.put(x, &Span::styled(symbol(theme, role), style));
-        x = painter.put(x, &Span::styled(number, style)) + 1;
-        painter.roles_in_use.insert(role);
+    let is_doubtful = |id: &_| !cluster.are_roles_known(*id) || cluster.is_silent(*id);
+    match missing {
+        _ if replicas == 0 => theme.dim("?"),
+        0 if placement.leaders.keys().any(is_doubtful) => theme.span(format!("{text}?"), Tone::Warn),
+        0 => theme.dim(text),
+        _ => theme.span(text, Tone::Warn),
     }
 }

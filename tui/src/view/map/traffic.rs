@@ -8,16 +8,17 @@ use kr_monitor::snapshot::throughput::{Throughput, WriteUnit};
 use kr_monitor::state::health::Health;
 use kr_wire::ids::PartitionId;
 use ratatui::layout::Rect;
+use ratatui::text::Span;
 
 use super::painter::{MapPainter, number_within};
 use crate::layout::map::TRAFFIC_WIDTH;
 use crate::model::overview;
 use crate::tables::map::topic_index;
-use crate::theme::{Part, Theme, Tone};
+use crate::theme::{Theme, Tone};
 
 /// Width of `99,999` with a blank.
 const NUMBER_WIDTH: u16 = 7;
-/// Blanks between the epoch and the sparkline.
+/// Blanks between the ISR and the sparkline.
 const GAP: u16 = 2;
 
 /// Time axis that the sparklines share. The longest history among the visible rows fills their width.
@@ -74,13 +75,13 @@ pub fn draw_heading(painter: &mut MapPainter<'_>) {
     let model = painter.model;
     let area = painter.columns.traffic;
     if overview::measures_rows(model.cluster_state()) && model.playback.replay.is_none() {
-        let title = if usize::from(area.width) > "records/s".len() { "records/s" } else { "rec/s" };
-        painter.right(area, &model.theme.span(title, Part::Head));
+        let title = if area.width >= TRAFFIC_WIDTH { " records/s " } else { " rec/s " };
+        painter.right(area, &model.theme.dim(title));
 
-        let period = format!("last {}", format::seconds(painter.chart_scale.period));
+        let period = format!(" last {} ", format::seconds(painter.chart_scale.period));
         let fits = usize::from(GAP) + period.len() + title.len() < usize::from(area.width);
         if fits && !painter.chart_scale.period.is_zero() {
-            painter.put(area.x + GAP, &model.theme.dim(period));
+            painter.put(area.x + GAP - 1, &model.theme.dim(period));
         }
     }
 }
@@ -115,7 +116,8 @@ pub fn draw(painter: &mut MapPainter<'_>, topic: &str, partition: Option<Partiti
 
     if let Some(chart) = chart_area(painter) {
         let rates = painter.chart_scale.rates(throughput, partition, chart.width);
-        painter.right(chart, &theme.dim(bars(theme, &rates)));
+        let style = if partition.is_none() { theme.bar() } else { theme.tone(Tone::Dim) };
+        painter.right(chart, &Span::styled(bars(theme, &rates), style));
     }
 }
 

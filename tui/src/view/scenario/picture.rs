@@ -1,11 +1,11 @@
-//! Picture of a step: panes with logs and tables, and a line for each probe.
+//! Picture of a step: timers and votes, panes with logs and tables, and a line for each probe.
 
 use kr_monitor::format;
-use kr_monitor::lab::scenario::{Emphasis, FactTable, Picture, PicturePane, ProbeView};
+use kr_monitor::lab::scenario::{Cue, Emphasis, FactTable, Gauge, Picture, PicturePane, ProbeView};
 use kr_monitor::probe::acks_setting;
 use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::Line;
+use ratatui::text::{Line, Span};
 
 use crate::layout::picture::PictureRows;
 use crate::layout::{PANE_MARGIN, below};
@@ -14,11 +14,24 @@ use crate::view::widgets::{LogPane, Pane, paragraph};
 
 /// Height of the smallest pane of three replicas. A lower picture has no border.
 pub const BORDERED_ROWS_MIN: u16 = 5;
+/// Width of the bar of a timer.
+const TIMER_WIDTH: usize = 10;
 /// Maximum number of blanks between the columns of a table.
 const GAP_MAX: usize = 4;
 
 /// Draws as much of a picture as fits.
 pub fn draw(frame: &mut Frame<'_>, theme: Theme, picture: &Picture, area: Rect) {
+    // The first pane keeps its room.
+    let cue_rows = (picture.cues.len() as u16).min(area.height.saturating_sub(BORDERED_ROWS_MIN));
+    paragraph(
+        frame,
+        theme,
+        Rect { height: cue_rows, ..area },
+        cue_lines(theme, &picture.cues[..cue_rows.into()]),
+        0,
+    );
+
+    let area = below(area, cue_rows);
     let rows = PictureRows::new(picture, area.height);
     let has_borders = area.height >= BORDERED_ROWS_MIN;
 
@@ -34,6 +47,42 @@ pub fn draw(frame: &mut Frame<'_>, theme: Theme, picture: &Picture, area: Rect) 
 
     let probes = picture.probes.iter().take(rows.probes.into()).map(|probe| probe_line(theme, probe));
     paragraph(frame, theme, rest, probes.collect(), 0);
+}
+
+/// Returns lines such as `controller 101  active in epoch 1; resigns in ▓▓▓░░░░░░░ 0.8s`, with their gauges in one column.
+fn cue_lines(theme: Theme, cues: &[Cue]) -> Vec<Line<'static>> {
+    let subject_width = cues.iter().map(|cue| cue.subject.len()).max().unwrap_or(0);
+    let text_width =
+        cues.iter().filter(|cue| cue.gauge.is_some()).map(|cue| cue.text.len()).max().unwrap_or(0);
+    let line = |cue: &Cue| {
+        let mut line = theme.span(format!("  {:subject_width$}  ", cue.subject), Part::Head)
+            + theme.plain(format!("{:text_width$} ", cue.text));
+        line.extend(cue.gauge.iter().flat_map(|gauge| gauge_spans(theme, gauge)));
+        line
+    };
+    cues.iter().map(line).collect()
+}
+
+fn gauge_spans(theme: Theme, gauge: &Gauge) -> Vec<Span<'static>> {
+    match gauge {
+        Gauge::Timer { left, length } => {
+            let [remaining, elapsed] = theme.symbols().timer;
+            let columns = (left.div_duration_f64(*length).min(1.0) * TIMER_WIDTH as f64).ceil() as usize;
+            vec![
+                theme.span(remaining.repeat(columns), Tone::Warn),
+                theme.dim(elapsed.repeat(TIMER_WIDTH - columns)),
+                theme.plain(format!(" {:.1}s", left.as_secs_f64())),
+            ]
+        }
+        Gauge::Votes(votes) => {
+            let [granted, missing] = theme.symbols().votes;
+            let vote = |(id, is_granted): &(_, bool)| match is_granted {
+                true => theme.span(format!("{granted} {id}  "), Tone::Good),
+                false => theme.dim(format!("{missing} {id}  ")),
+            };
+            votes.iter().map(vote).collect()
+        }
+    }
 }
 
 /// Draws the last rows of a table. The widths of the columns do not depend on which rows are visible.

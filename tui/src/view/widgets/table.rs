@@ -104,6 +104,11 @@ fn total_width(columns: &Widths) -> u16 {
     columns.iter().map(|(_, width)| width + GAP).fold(0, u16::saturating_add).saturating_sub(GAP)
 }
 
+/// Returns the number of blanks between the columns of a table that is drawn.
+fn spacing(columns: &Widths, room: u16) -> u16 {
+    (GAP + (room - total_width(columns)) / columns.len().max(1) as u16).min(GAP_MAX)
+}
+
 fn drop_ranked(headings: &[Heading], columns: &mut Widths, room: u16) {
     while total_width(columns) > room {
         let rank = |at: &usize| headings[columns[*at].0].rank;
@@ -182,20 +187,32 @@ impl DataTable {
         }
 
         let widths = self.widths(area.width);
-        let spare_per_column = (area.width - total_width(&widths)) / widths.len().max(1) as u16;
         let mut rows = self.cells(&widths).map(Row::new);
         let headings = rows.next().unwrap_or_default();
         let style = |at| if Some(at) == selected { highlight } else { Style::new() };
         let rows = rows.take(visible).enumerate().map(|(at, row)| row.style(style(at)));
         let table = Table::new(rows, widths.iter().map(|(_, width)| *width))
             .header(headings)
-            .column_spacing((GAP + spare_per_column).min(GAP_MAX))
+            .column_spacing(spacing(&widths, area.width))
             .highlight_symbol(theme.symbols().cursor)
             .highlight_spacing(HighlightSpacing::Always);
 
         let with_padding = area.outer(Margin::new(1, 0)).intersection(frame.area());
         frame.render_stateful_widget(table, with_padding, &mut TableState::new().with_selected(selected));
         scrollbar(frame, theme, below(area, 1), top, total);
+    }
+
+    /// Returns the index of the column that [`Self::draw`] puts at this distance from the left edge.
+    pub fn column_at(&self, x: u16, room: u16) -> Option<usize> {
+        let widths = self.widths(room);
+        let mut end = 0;
+        for (index, width) in &widths {
+            end += width + spacing(&widths, room);
+            if x + 1 < end {
+                return Some(*index);
+            }
+        }
+        None
     }
 
     /// Returns the headings and rows as lines, for a table within scrolling text.

@@ -118,7 +118,7 @@ struct Painter<'a> {
     /// Column of offset 0.
     left: u16,
     scale: Scale,
-    /// Epochs of all replicas, ascending. The position determines the look.
+    /// Epochs of all replicas, ascending. The position determines the symbol, so that neighbours differ.
     epochs: Vec<LeaderEpoch>,
     /// Symbols that were drawn, with their meaning.
     legend: Vec<(Span<'static>, &'static str)>,
@@ -212,10 +212,12 @@ impl<'a> Painter<'a> {
     /// Returns the symbol of an epoch's records.
     fn epoch_symbol(&self, epoch: Option<LeaderEpoch>) -> Span<'static> {
         let symbols = &self.theme.symbols().log;
-        let Some(index) = epoch.and_then(|epoch| self.epochs.binary_search(&epoch).ok()) else {
+        let Some((index, epoch)) =
+            epoch.and_then(|epoch| Some((self.epochs.binary_search(&epoch).ok()?, epoch)))
+        else {
             return self.theme.dim(symbols.unknown_epoch);
         };
-        let style = if self.pane.is_current { self.theme.epoch(index) } else { self.theme.tone(Tone::Dim) };
+        let style = if self.pane.is_current { self.theme.epoch(epoch) } else { self.theme.tone(Tone::Dim) };
         Span::styled(symbols.epochs[index % symbols.epochs.len()], style)
     }
 }
