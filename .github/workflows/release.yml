@@ -1,6 +1,6 @@
 # Builds all packages for a tag, and attaches them to a draft release.
 # If the variable PUBLISH is `true`, one job for each registry also uploads them. Each skips what is already published,
-# so a failed job can run again. See "Releases" in CONTRIBUTING.md.
+# so a failed job can run again. See "Releases" in packaging/README.md.
 name: Release
 
 on:
