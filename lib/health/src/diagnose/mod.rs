@@ -94,10 +94,14 @@ fn add_brokers(facts: &Facts, causes: &mut Vec<Cause>) {
     // A fenced broker without replicas or a vote may have been taken out of service.
     let mut needed: BTreeSet<NodeId> = facts.in_service().map(|broker| broker.id).collect();
     let mut with_offline_replicas = BTreeSet::new();
+    let mut with_online_replicas: BTreeSet<NodeId> = BTreeSet::new();
     for (_, partition) in facts.partitions() {
         needed.extend(&partition.replicas);
         with_offline_replicas.extend(partition.offline.iter().copied());
+        with_online_replicas.extend(partition.replicas.iter().filter(|id| !partition.offline.contains(id)));
     }
+    // All replicas of a fenced broker count as offline, and it may have been fenced since the brokers were listed.
+    let is_partly_offline = |id| with_offline_replicas.contains(&id) && with_online_replicas.contains(&id);
     let voters = facts.quorum.iter().flat_map(|quorum| &quorum.voters).map(|voter| voter.id);
     needed.extend(voters.filter(|id| facts.brokers.iter().any(|broker| broker.id == *id)));
 
@@ -106,7 +110,7 @@ fn add_brokers(facts: &Facts, causes: &mut Vec<Cause>) {
         match (facts.broker_state(id), of_quorum) {
             (BrokerState::Unknown, _) => {}
             (BrokerState::Up, _) => {
-                causes.extend(failed_disk::find(facts, id, with_offline_replicas.contains(&id)));
+                causes.extend(failed_disk::find(facts, id, is_partly_offline(id)));
                 causes.extend(full_disk::find(facts, id));
             }
             (_, Some(of_quorum)) => of_quorum.scope.checks.extend(absent_broker::EFFECTS),

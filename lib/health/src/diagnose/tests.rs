@@ -66,6 +66,23 @@ fn every_symptom_has_a_cause_with_a_command_and_advice_has_none() {
 }
 
 #[test]
+fn broker_that_is_fenced_between_two_requests_has_no_failed_disk() {
+    let has_failed_disk = |offline_partitions: usize| {
+        let mut facts = healthy();
+        let partitions = facts.topics.iter_mut().flat_map(|topic| &mut topic.partitions);
+        for partition in partitions.filter(|it| it.replicas.contains(&NodeId(3))).take(offline_partitions) {
+            partition.isr.retain(|id| id.0 != 3);
+            partition.leader = partition.isr.first().copied();
+            partition.offline = vec![NodeId(3)];
+        }
+        diagnose(&facts).iter().any(|cause| cause.kind == DiskFailed)
+    };
+
+    assert!(has_failed_disk(1));
+    assert!(!has_failed_disk(usize::MAX));
+}
+
+#[test]
 fn group_that_stalls_where_a_cut_off_broker_led_is_its_effect() {
     let kinds = |broker: i32| {
         let mut facts = Facts { groups: Fact::complete(vec![group(StuckGroup).into()]), ..healthy() };

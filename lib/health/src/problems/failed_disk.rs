@@ -23,16 +23,18 @@ pub(crate) const CHECK: Check = Check {
 };
 
 /// Examines a broker that is in service.
-pub(crate) fn find(facts: &Facts, id: NodeId, has_offline_replicas: bool) -> Option<Cause> {
+pub(crate) fn find(facts: &Facts, id: NodeId, is_partly_offline: bool) -> Option<Cause> {
     let dirs = facts.nodes.log_dirs.get(&id).into_iter().flatten();
     let failed = dirs.filter(|dir| dir.failure.is_some());
     let mut evidence: Vec<String> =
         failed.map(|dir| format!("log directory {} is offline", dir.path)).collect();
     if evidence.is_empty() {
-        if !has_offline_replicas {
+        if !is_partly_offline {
             return None;
         }
-        evidence.push("the broker is in service, but the cluster lists replicas on it as offline".to_owned());
+        evidence.push(
+            "the broker is in service, but the cluster lists some of its replicas as offline".to_owned(),
+        );
     }
 
     let name = format!("broker {id}");
