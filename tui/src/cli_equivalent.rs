@@ -161,7 +161,11 @@ fn list_command(model: &Model, screen: Screen, scope: Option<&Scope>) -> String 
 fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) -> String {
     let mut options: Vec<String> = Vec::new();
     let mut unsupported_terms = String::new();
-    let has_topic = matches!(scope, Some(Scope::Topic(_)));
+    let taken_by_scope = match scope {
+        Some(Scope::Topic(_)) => Some("--regex"),
+        Some(Scope::Broker(_)) => Some("--broker"),
+        _ => None,
+    };
     let has_filter_options = matches!(screen, Screen::Topics | Screen::Partitions);
     for term in filter.split_whitespace().filter(|term| *term != "and") {
         let option = if has_filter_options { option(term) } else { None };
@@ -175,7 +179,7 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
 
         // The command accepts each option once, and no pattern beside the name of a topic.
         let is_taken = options.iter().any(|earlier| flag_of(earlier) == flag_of(&option));
-        if is_taken || (has_topic && flag_of(&option) == "--regex") {
+        if is_taken || Some(flag_of(&option)) == taken_by_scope {
             unsupported_terms.extend([" ", term]);
         } else {
             options.push(option);
@@ -185,6 +189,9 @@ fn filtered(command: &str, screen: Screen, scope: Option<&Scope>, filter: &str) 
     let options: String = options.iter().flat_map(|option| [" ", option]).collect();
     let list = match scope {
         Some(Scope::Topic(name)) if screen == Screen::Partitions => with_operand(command, name, &options),
+        Some(Scope::Broker(id)) if screen == Screen::Partitions => {
+            format!("{command} --broker {id}{options}")
+        }
         _ => format!("{command}{options}"),
     };
     if unsupported_terms.is_empty() {

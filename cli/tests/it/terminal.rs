@@ -290,7 +290,7 @@ fn light_background_selects_the_light_theme_unless_one_is_named() {
             terminal.write(&format!("\x1b]11;rgb:{color}\x1b\\"));
         }
         terminal.write("-");
-        terminal.wait_text("Controller");
+        terminal.wait_text("Active controller");
 
         assert_eq!(has_written(LIGHT_TITLE), is_light, "{theme:?} {color}");
     }

@@ -44,7 +44,9 @@ fn voter_timer(seen: &Observed, id: NodeId) -> Option<Cue> {
     let node = seen.node(id)?;
     let epoch = node.epoch?;
     let (text, length) = match node.quorum.as_deref()? {
-        "leader" if !node.is_running() => (format!("active in epoch {epoch}; frozen with"), RESIGNS_AFTER),
+        "leader" if !node.is_running() => {
+            (format!("active in epoch {epoch}; frozen, time left"), RESIGNS_AFTER)
+        }
         "leader" => (format!("active in epoch {epoch}; resigns in"), RESIGNS_AFTER),
         "follower" => ("hears nothing; asks for votes in".to_owned(), FETCH_TIMEOUT),
         "resigned" | "unattached" => ("has no leader; asks for votes in".to_owned(), FETCH_TIMEOUT),

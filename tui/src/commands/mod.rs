@@ -638,7 +638,7 @@ fn can_open(model: &Model) -> bool {
         Page::Detail(Entity::Event(number)) => {
             model.cluster_state().event(*number).is_some_and(|event| Page::of_change(&event.change).is_some())
         }
-        Page::Detail(Entity::Topic(_)) => true,
+        Page::Detail(Entity::Topic(_) | Entity::Broker(_)) => true,
         Page::Detail(Entity::Records(_)) => model.records.as_ref().is_some_and(|browser| browser.count() > 0),
         Page::Detail(_) => false,
     }

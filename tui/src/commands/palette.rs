@@ -9,7 +9,7 @@ use kr_monitor::format::words::text_or;
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::{NodeId, PartitionId};
 
-use super::{COMMANDS, Command};
+use super::{COMMANDS, Command, CommandAction};
 use crate::model::{Model, Page, Screen};
 use crate::tables::{Entity, RecordSource, brokers, partitions};
 
@@ -32,6 +32,13 @@ pub enum PaletteEntry {
         /// Page that it opens.
         page: Page,
     },
+}
+
+impl PaletteEntry {
+    /// Returns true for a command that injects a fault, which asks no question.
+    pub fn is_fault(&self) -> bool {
+        matches!(self, Self::Command(Command { what: CommandAction::InjectFault(_), .. }))
+    }
 }
 
 /// Closeness of an entry to the typed text, the best first.
@@ -58,7 +65,8 @@ impl Closeness {
 
 type Found = Vec<(Closeness, PaletteEntry)>;
 
-/// Returns the entries for the typed text, the best first. Of equally close ones, commands come before objects.
+/// Returns the entries for the typed text, the best first. Of equally close ones, commands come before objects. A fault
+/// comes last, unless its whole name is typed.
 pub fn entries(model: &Model, input: &str) -> Vec<PaletteEntry> {
     let cluster = model.cluster_state();
     let wanted = input.trim().to_lowercase();
@@ -99,7 +107,10 @@ pub fn entries(model: &Model, input: &str) -> Vec<PaletteEntry> {
         PaletteEntry::Command(command) => !(command.is_possible)(model),
         PaletteEntry::Object { .. } => false,
     };
-    found.sort_by_cached_key(|(closeness, entry)| (*closeness, is_unavailable(entry), has_other_case(entry)));
+    found.sort_by_cached_key(|(closeness, entry)| {
+        let is_similar_fault = entry.is_fault() && *closeness != Closeness::Whole;
+        (is_similar_fault, *closeness, entry.is_fault(), is_unavailable(entry), has_other_case(entry))
+    });
     found.into_iter().map(|(_, entry)| entry).collect()
 }
 

@@ -51,7 +51,8 @@ impl MapColumns {
         let mut rest = pane.inner(PANE_MARGIN);
         let id_width = brokers::id_width(model);
         let is_wide = rest.width >= WIDE;
-        let isr = ISR_WIDTH_MIN.max(3 * id_width + 5);
+        // Very long ids must leave room for the names.
+        let isr = ISR_WIDTH_MIN.max((3 * id_width + 5).min(rest.width / 4));
         let mut leader = if is_wide { LEADER_WIDTHS.0 } else { LEADER_WIDTHS.1 };
         let traffic = if is_wide { TRAFFIC_WIDTH } else { RATE_WIDTH };
         let mut free = rest.width.saturating_sub(isr + leader + traffic);

@@ -4,15 +4,12 @@ use ratatui::layout::Constraint::{Fill, Length};
 use ratatui::layout::Rect;
 
 use super::{TIMELINE_ROWS, TWO_PANES, brokers, columns, map, rows, table_rows};
+use crate::model::map::left_to_lower_panes;
 use crate::model::{Model, verdict};
 use crate::tables::Entity;
 
 /// Height of the controller's pane: one line and the borders.
 const CONTROLLER_ROWS: u16 = 3;
-/// Height up to which the map leaves nothing to groups and events, if it has enough rows.
-const MAP_ROWS_RESERVED: u16 = 11;
-/// Maximum height that groups and events take from the map.
-const LOWER_ROWS_RESERVED: u16 = 9;
 /// Height of a pane with one line.
 const PANE_ROWS_MIN: u16 = 3;
 
@@ -114,7 +111,7 @@ fn lower_height(model: &Model, free: u16, map_min: u16) -> u16 {
     let map_rows = if map_rows == 0 { map::EMPTY_ROWS } else { map_rows.min(usize::from(free)) as u16 };
     let unneeded = free.saturating_sub(map_min - 1 + map_rows);
 
-    let reserved = free.saturating_sub(MAP_ROWS_RESERVED).min(LOWER_ROWS_RESERVED);
+    let reserved = left_to_lower_panes(free.saturating_sub(map::FRAME_ROWS));
     let requested = match group_count(model) {
         _ if is_group_picked(model) || model.frozen.is_some() => table_rows(2),
         0 => 0,

@@ -19,6 +19,8 @@ use crate::tables::{notable_events, recent};
 const QUIET: Duration = Duration::from_secs(60);
 /// Time before a failure in which moves of leaders belong to it, as in a controlled shutdown.
 const HANDOVER: Duration = Duration::from_secs(10);
+/// Time after a recovery in which a failure belongs to the same incident, as when a new controller fences a returning broker.
+const AFTERMATH: Duration = Duration::from_secs(2);
 
 /// Kinds of steps, in the order in which one leads to the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -100,7 +102,11 @@ impl Incident {
             by_kind.entry(kind).or_default().push(*link);
         }
 
-        let step = |(kind, links): (StepKind, Vec<Link<'_>>)| Some((links[0].0.at, describe(kind, &links)?));
+        // With several brokers, a partition can change twice, and a sum of events is no number of partitions.
+        let is_countable = brokers(links.iter().map(|(_, link)| link)).len() <= 1;
+        let step = |(kind, links): (StepKind, Vec<Link<'_>>)| {
+            Some((links[0].0.at, describe(kind, &links, is_countable)?))
+        };
         Self {
             steps: by_kind.into_iter().filter_map(step).collect(),
             told: links.iter().map(|(_, (group, _))| group.newest).collect(),
@@ -117,20 +123,24 @@ impl Incident {
 fn links(cluster: &ClusterState) -> Vec<(StepKind, Link<'_>)> {
     let mut links: Vec<(StepKind, Link<'_>)> = Vec::new();
     let mut failed: Option<Time> = None;
+    let mut has_lost_controller = false;
     for group in notable_events::groups(cluster) {
         let Some(event) = cluster.event(group.newest) else { break };
         let Some(kind) = StepKind::new(&event.change) else { continue };
 
         let is_after_pause = links.last().is_some_and(|(_, (later, _))| later.at.since(group.at) >= QUIET);
-        let is_of_previous = failed.is_some_and(|failed| {
-            kind.is_recovery() || (kind == StepKind::Failover && failed.since(group.at) >= HANDOVER)
-        });
+        let precedes_failure_by = |time| failed.is_some_and(|failed| failed.since(group.at) >= time);
+        let is_of_previous = match kind {
+            StepKind::Failover => precedes_failure_by(HANDOVER),
+            _ => kind.is_recovery() && (precedes_failure_by(AFTERMATH) || has_lost_controller),
+        };
         if is_after_pause || is_of_previous || recent::known_time(event.when).is_none() {
             break;
         }
         if kind.is_failure() {
             failed = Some(group.at);
         }
+        has_lost_controller |= kind == StepKind::FirstElection;
         links.push((kind, (group, &event.change)));
     }
     links.reverse();
@@ -138,10 +148,13 @@ fn links(cluster: &ClusterState) -> Vec<(StepKind, Link<'_>)> {
 }
 
 /// Returns the text of a step, unless its events change nothing that users notice.
-fn describe(kind: StepKind, links: &[Link<'_>]) -> Option<String> {
+fn describe(kind: StepKind, links: &[Link<'_>], is_countable: bool) -> Option<String> {
     let sum =
         |count: fn(&EventGroup) -> u32| links.iter().map(|(group, _)| i64::from(count(group))).sum::<i64>();
-    let isrs = counted(sum(|group| group.count), "ISR");
+    let some = |count: i64, noun: &str| if is_countable { counted(count, noun) } else { format!("{noun}s") };
+    let isrs = some(sum(|group| group.count), "ISR");
+    let brokers = Vec::from_iter(brokers(links.iter()));
+    let brokers = format!("{} {}", if brokers.len() == 1 { "broker" } else { "brokers" }, ids(&brokers));
 
     Some(match kind {
         StepKind::FirstElection | StepKind::LaterElection => match links.last()?.1 {
@@ -150,9 +163,9 @@ fn describe(kind: StepKind, links: &[Link<'_>]) -> Option<String> {
             }
             _ => "no active controller".to_owned(),
         },
-        StepKind::Shutdown => format!("{} shutting down", brokers(links)),
-        StepKind::Fence => format!("{} fenced", brokers(links)),
-        StepKind::Unfence => format!("{} back", brokers(links)),
+        StepKind::Shutdown => format!("{brokers} shutting down"),
+        StepKind::Fence => format!("{brokers} fenced"),
+        StepKind::Unfence => format!("{brokers} back"),
         StepKind::Shrink => format!("{isrs} shrank"),
         StepKind::Expand => format!("{isrs} grew"),
         StepKind::Failover | StepKind::LeadersReturn => {
@@ -164,19 +177,18 @@ fn describe(kind: StepKind, links: &[Link<'_>]) -> Option<String> {
             match (moved, sum(|group| group.offline)) {
                 (0, 0) => return None,
                 (0, lost) => format!("{} lost", counted(lost, "leader")),
-                (_, 0) => format!("{} moved{unclean}", counted(moved, "leader")),
-                (_, lost) => format!("{} moved{unclean}, {lost} lost", counted(moved, "leader")),
+                (_, 0) => format!("{} moved{unclean}", some(moved, "leader")),
+                (_, lost) => format!("{} moved{unclean}, {lost} lost", some(moved, "leader")),
             }
         }
     })
 }
 
-/// Names the brokers of these events, as in `brokers 1,2`.
-fn brokers(links: &[Link<'_>]) -> String {
+/// Returns the brokers that were stopped, fenced or unfenced in these events.
+fn brokers<'a>(links: impl Iterator<Item = &'a Link<'a>>) -> BTreeSet<NodeId> {
     let broker = |(_, change): &Link<'_>| match change {
         Change::Shutdown(change) | Change::Fence(change) | Change::Unfence(change) => Some(change.broker),
         _ => None,
     };
-    let brokers = Vec::from_iter(links.iter().filter_map(broker).collect::<BTreeSet<NodeId>>());
-    format!("{} {}", if brokers.len() == 1 { "broker" } else { "brokers" }, ids(&brokers))
+    links.filter_map(broker).collect()
 }

@@ -21,8 +21,12 @@ use crate::tables::list::List;
 use crate::tables::map::{IDLE_ROW, MAP, is_topic, topic_index, topic_row};
 use crate::tables::{RowId, partitions};
 
-/// Lines of the screen that neither topics nor brokers get.
-const OTHER_LINES: usize = 13;
+/// Lines of the screen that neither topics, brokers, groups nor events get, with the borders of the topics.
+const OTHER_LINES: u16 = 13;
+/// Number of rows up to which the topics leave nothing to groups and events, if they have that many.
+const ROWS_RESERVED: u16 = 9;
+/// Maximum height that groups and events take from the topics.
+const LOWER_ROWS_RESERVED: u16 = 9;
 /// Minimum time for which a topic keeps its rank by traffic.
 const RANK_KEPT_FOR: Duration = Duration::from_secs(30);
 /// Time after a move of the cursor in which no row changes its place.
@@ -41,6 +45,37 @@ struct Arrangement {
     idle: Vec<usize>,
     /// Topics that are open because there is room.
     opened: BTreeSet<usize>,
+    /// Names of the listed topics, and then of the idle ones.
+    names: Vec<Arc<str>>,
+}
+
+impl Arrangement {
+    fn new(cluster: &ClusterState, fingerprint: u64, listed: Vec<usize>, idle: Vec<usize>) -> Self {
+        let name = |index: &usize| Arc::clone(&cluster.topics[*index].columns.name);
+        let names = listed.iter().chain(&idle).map(name).collect();
+        Self { fingerprint, listed, idle, opened: BTreeSet::new(), names }
+    }
+
+    /// Returns the same order for other topics. New ones follow the listed ones.
+    fn with_topics(&self, cluster: &ClusterState, topics: Vec<usize>, fingerprint: u64) -> Self {
+        let mut unplaced = BTreeSet::from_iter(topics);
+        let [mut listed, mut idle] = [Vec::new(), Vec::new()];
+        let mut opened = BTreeSet::new();
+        for (position, (before, name)) in self.listed.iter().chain(&self.idle).zip(&self.names).enumerate() {
+            let Some(index) = cluster.topic_index(name).and_then(|index| unplaced.take(&index)) else {
+                continue;
+            };
+            if position < self.listed.len() {
+                listed.push(index)
+            } else {
+                idle.push(index)
+            }
+            opened.extend(self.opened.contains(before).then_some(index));
+        }
+
+        listed.extend(unplaced);
+        Self { opened, ..Self::new(cluster, fingerprint, listed, idle) }
+    }
 }
 
 /// State of the overview's topics besides their [`List`].
@@ -95,14 +130,19 @@ impl LeaderMap {
         list.total_without_folded = listed;
 
         let fingerprint = fingerprint.finish();
-        if had_topic_rows && self.browsed_at.is_some() && self.arrangement.fingerprint == fingerprint {
+        let is_held = had_topic_rows && self.browsed_at.is_some();
+        if is_held && self.arrangement.fingerprint == fingerprint {
             return;
         }
         if !list.is_moved {
             self.update_ranks(cluster);
         }
         self.choices.retain(|name, _| cluster.topic(name).is_some());
-        self.arrangement = Arc::new(self.arrange(cluster, topics, fingerprint, screen_height));
+        self.arrangement = Arc::new(if is_held {
+            self.arrangement.with_topics(cluster, topics, fingerprint)
+        } else {
+            self.arrange(cluster, topics, fingerprint, screen_height)
+        });
         list.show_arranged(self.rows(cluster), cluster, &MAP);
     }
 
@@ -139,20 +179,22 @@ impl LeaderMap {
             listed.append(&mut idle);
         }
 
-        let height = usize::from(screen_height);
-        let taken = OTHER_LINES + cluster.brokers().len().min(height / 4) + usize::from(!idle.is_empty());
-        let mut room = height.saturating_sub(taken + listed.len());
+        let broker_lines = cluster.brokers().len().min(usize::from(screen_height / 4)) as u16;
+        let free = screen_height.saturating_sub(OTHER_LINES + broker_lines);
+        let rows = usize::from(free - left_to_lower_panes(free));
+        let mut room = rows.saturating_sub(listed.len() + usize::from(!idle.is_empty()));
+
+        // A later topic must not get the room that a more important one lacks.
+        let is_alone = listed.len() + idle.len() == 1;
         let mut opened = BTreeSet::new();
         for index in &listed {
-            if topic(*index).len() <= room || listed.len() + idle.len() == 1 {
-                room = room.saturating_sub(topic(*index).len());
-                opened.insert(*index);
-            } else if worst(*index).is_some() {
-                // Healthy partitions must not get the room that these lack.
+            if topic(*index).len() > room && !is_alone {
                 break;
             }
+            room = room.saturating_sub(topic(*index).len());
+            opened.insert(*index);
         }
-        Arrangement { fingerprint, listed, idle, opened }
+        Arrangement { opened, ..Arrangement::new(cluster, fingerprint, listed, idle) }
     }
 
     fn rows(&self, cluster: &ClusterState) -> Vec<RowId> {
@@ -242,6 +284,11 @@ impl LeaderMap {
             _ => Arc::new(Placement::new(&summary)),
         })
     }
+}
+
+/// Returns how many of the rows that the topics could fill go to groups and events instead.
+pub fn left_to_lower_panes(rows: u16) -> u16 {
+    rows.saturating_sub(ROWS_RESERVED).min(LOWER_ROWS_RESERVED)
 }
 
 /// Returns true if a topic has not received a record lately. To become idle, all its partitions must have been measured.

@@ -116,6 +116,7 @@ impl Screen {
         let all = || (self.table().rows)(cluster);
         match (self, scope) {
             (Self::Partitions, Some(Scope::Topic(name))) => partitions::rows_in(cluster, name),
+            (Self::Partitions, Some(Scope::Broker(id))) => partitions::rows_on(cluster, *id),
             (Self::Groups, _) => groups::worst_first(cluster, usize::MAX),
             (Self::Events, Some(scope)) => {
                 all().into_iter().filter(|row| events::is_in_scope(cluster, *row, scope)).collect()

@@ -100,12 +100,12 @@ const COLUMNS: &[Column] = &[
         Field::maybe_text(broker_of(cluster_state, row).map(|broker| &*broker.address), "-")
     })
     .growing()
-    .ranked(4)
+    .ranked(5)
     .about("listener for clients"),
     Column::text("rack", "RACK", 8, |cluster_state, row| {
         Field::maybe_text(broker_of(cluster_state, row).and_then(|broker| broker.rack.as_deref()), "-")
     })
-    .ranked(5)
+    .ranked(6)
     .about("broker.rack"),
     Column::number("leads", "LEADERS", 7, |cluster_state, row| {
         tally(cluster_state, row, |broker| broker.leads).into()
@@ -124,13 +124,13 @@ const COLUMNS: &[Column] = &[
     Column::number("preferred", "PREFERRED", 9, |cluster_state, row| {
         tally(cluster_state, row, |broker| broker.preferred).into()
     })
-    .ranked(6)
+    .ranked(7)
     .about("partitions that it is the preferred leader of"),
     Column::number("meta-lag", "METADATA-LAG", 12, |cluster_state, row| {
         let broker = cluster_state.working_quorum().and(broker_of(cluster_state, row));
         Field::maybe(broker.and_then(|broker| metadata_lag(cluster_state, broker.id)), "?")
     })
-    .ranked(2)
+    .ranked(4)
     .about("metadata records it has not applied yet"),
     Column::number("rtt", "RTT", 8, |cluster_state, row| {
         let pulse = broker_of(cluster_state, row).and_then(|broker| cluster_state.pulses.get(&broker.id));
@@ -159,7 +159,7 @@ const COLUMNS: &[Column] = &[
     .bounded(|cluster_state, row| {
         broker_of(cluster_state, row).is_some_and(|broker| !cluster_state.are_disks_read(broker.id))
     })
-    .ranked(7)
+    .ranked(2)
     .aged(|cluster_state, row| cluster_state.disks_age(broker_of(cluster_state, row)?.id))
     .about("size of its replicas"),
 ];

@@ -7,7 +7,7 @@ use kr_monitor::state::ClusterState;
 use kr_monitor::state::health::Health;
 use kr_monitor::state::partition_columns::Facts;
 use kr_monitor::state::topic_summary::TopicEntry;
-use kr_wire::ids::PartitionId;
+use kr_wire::ids::{NodeId, PartitionId};
 
 use super::measure::Measure;
 use super::{Column, Entity, Field, RowId, Table, events, recent};
@@ -274,6 +274,15 @@ fn replication_factor(cluster_state: &ClusterState, row: RowId) -> Option<usize>
 /// Returns the rows of a topic.
 pub fn rows_in(cluster_state: &ClusterState, topic: &str) -> Vec<RowId> {
     cluster_state.topic_index(topic).map_or(Vec::new(), |index| rows_of_topic(cluster_state, index).collect())
+}
+
+/// Returns the rows of the partitions with a replica on a broker.
+pub fn rows_on(cluster_state: &ClusterState, broker: NodeId) -> Vec<RowId> {
+    let mut rows = rows(cluster_state);
+    rows.retain(|row| {
+        facts(cluster_state, *row).is_some_and(|partition| partition.replicas.contains(&broker))
+    });
+    rows
 }
 
 /// Returns the rows of partitions with problems.

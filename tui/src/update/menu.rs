@@ -5,6 +5,9 @@ use kr_monitor::recording::input::{Key, KeyCode};
 use super::text_input;
 use crate::model::is_menu_word;
 
+/// Number of entries that may share a word which selects the first of them.
+const SHARED_BY_MAX: usize = 2;
+
 /// Result of a key in a menu.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MenuChoice {
@@ -26,6 +29,10 @@ pub fn key(typed: &mut String, key: Key, cursor: Option<usize>, entries: &[Strin
 
     match key.code {
         KeyCode::Esc => MenuChoice::Left,
+        KeyCode::Enter if has_word && best_match(&before, entries).is_none() => {
+            *typed = before;
+            MenuChoice::At(None)
+        }
         KeyCode::Enter => cursor.map_or(MenuChoice::At(None), |cursor| MenuChoice::Taken(cursor.min(last))),
         KeyCode::Up => MenuChoice::At(up),
         KeyCode::Down => MenuChoice::At(down),
@@ -39,8 +46,11 @@ pub fn key(typed: &mut String, key: Key, cursor: Option<usize>, entries: &[Strin
         }
         _ => {
             typed.clone_from(&before);
-            if !text_input::edit(typed, key) || typed.is_empty() {
+            if !text_input::edit(typed, key) {
                 return MenuChoice::At(cursor);
+            }
+            if typed.is_empty() {
+                return MenuChoice::At(None);
             }
             if !has_word && !before.is_empty() && best_match(typed, entries).is_none() {
                 typed.remove(0);
@@ -50,11 +60,17 @@ pub fn key(typed: &mut String, key: Key, cursor: Option<usize>, entries: &[Strin
     }
 }
 
-/// Returns the first entry that starts with the text, or else the first that has a word which does.
+/// Returns the first entry that starts with the text, or else the first that has a word which does. A word that many
+/// entries share, such as "node", selects none.
 fn best_match(typed: &str, entries: &[String]) -> Option<usize> {
     let wanted = typed.to_lowercase();
     let entries: Vec<String> = entries.iter().map(|entry| entry.to_lowercase()).collect();
+    if let Some(position) = entries.iter().position(|entry| entry.starts_with(&wanted)) {
+        return Some(position);
+    }
+
     let has_word =
         |entry: &String| [' ', '-'].iter().any(|before| entry.contains(&format!("{before}{wanted}")));
-    entries.iter().position(|entry| entry.starts_with(&wanted)).or_else(|| entries.iter().position(has_word))
+    let matches = entries.iter().filter(|entry| has_word(entry)).count();
+    entries.iter().position(has_word).filter(|_| matches <= SHARED_BY_MAX)
 }

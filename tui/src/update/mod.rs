@@ -28,6 +28,7 @@ use std::sync::Arc;
 use kr_client::admin::TopicPartition;
 use kr_monitor::cluster_update::ClusterUpdate;
 use kr_monitor::event::Change;
+use kr_monitor::event::scope::Scope;
 use kr_monitor::lab::Fault;
 use kr_monitor::poller::{DataRequest, PollerCommand};
 use kr_monitor::recording::input::{Key, KeyCode};
@@ -119,7 +120,10 @@ fn apply_update(model: &mut Model, update: ClusterUpdate) -> Vec<Cmd> {
     match update {
         ClusterUpdate::Observed(observation) => {
             model.is_stale |= changes_rows(model, &observation);
+            let epoch_history =
+                open_partition_with_first_records(model, &observation).map(DataRequest::Epochs);
             live_state(model).observe(observation);
+            return Vec::from_iter(epoch_history.map(|request| Cmd::Poll(PollerCommand::Ask(request))));
         }
         ClusterUpdate::Events(events) => {
             model.is_stale = true;
@@ -228,6 +232,18 @@ fn open_partition_with_new_leader(
         _ => false,
     };
     events.iter().any(is_of_it).then(|| open.clone())
+}
+
+/// Returns the partition of the page if its log has grown while it had no epochs, which must then be requested again.
+fn open_partition_with_first_records(model: &Model, observation: &Observation) -> Option<TopicPartition> {
+    let (Page::Detail(Entity::Partition(open)), Observation::Ends(seen)) = (model.page(), observation) else {
+        return None;
+    };
+    let has_no_epochs = model.live.epochs.get(open)?.value.epochs.as_ref().is_ok_and(Vec::is_empty);
+
+    let before = model.live.ends.get(open)?.latest.value.high_watermark.as_ref().ok()?;
+    let now = seen.value.iter().find(|ends| ends.topic_partition == *open)?.high_watermark.as_ref().ok()?;
+    (has_no_epochs && now > before).then(|| open.clone())
 }
 
 fn tick(model: &mut Model, now: Time) {
@@ -496,6 +512,9 @@ fn open_selected(model: &mut Model) -> Vec<Cmd> {
             model.cluster_state().event(*number).and_then(|event| Page::of_change(&event.change))
         }
         Page::Detail(Entity::Topic(name)) => Some(Page::partitions_of(name)),
+        Page::Detail(Entity::Broker(id)) => {
+            Some(Page::List { screen: Screen::Partitions, scope: Some(Scope::Broker(*id)) })
+        }
         Page::Detail(Entity::Records(_)) => record_browser::selected(model).map(Page::Detail),
         Page::Detail(_) => None,
         Page::List { .. } => match model.subject().cloned() {

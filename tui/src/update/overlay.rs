@@ -215,7 +215,14 @@ fn chosen(model: &mut Model, input: &str, cursor: usize) -> Vec<Cmd> {
     if let Some(("ctx" | "context", name)) = input.trim().split_once(' ') {
         return context_switch::open(model, Some(name.trim()));
     }
-    match palette::entries(model, input).into_iter().nth(cursor) {
+
+    let entry = palette::entries(model, input).into_iter().nth(cursor);
+    let is_fault = entry.as_ref().is_some_and(PaletteEntry::is_fault);
+    match entry {
+        // A search for a name must not inject a fault whose name is similar.
+        Some(PaletteEntry::Command(command)) if is_fault && input.trim() != command.name => {
+            not_found(model, input, format!("to inject this fault, type its whole name: {}", command.name))
+        }
         Some(PaletteEntry::Object { page, .. }) => open_object(model, page),
         Some(PaletteEntry::Command(command)) if (command.is_possible)(model) => {
             update::run_command(model, command)

@@ -60,7 +60,8 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let cells = BrokerCells::new(model, area);
     let format = CellFormat::new(model, &cells);
 
-    let pane = Pane::new(theme, "Brokers").note(format.legend(&cells)).hint(describe_hidden(&cells.hidden));
+    let hint = if cells.hidden.is_empty() { advice(model, &cells) } else { describe_hidden(&cells.hidden) };
+    let pane = Pane::new(theme, "Brokers").note(format.legend(&cells)).hint(hint);
     let inner = pane.focused(matches!(model.picked, Some(Entity::Broker(_)))).draw(frame, area);
     if cells.shown.is_empty() {
         frame.render_widget(theme.dim("unknown"), inner);
@@ -78,12 +79,19 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     }
 }
 
+/// Returns the remedy for uneven leaders, if the preferred ones are not leading.
+fn advice(model: &Model, cells: &BrokerCells) -> String {
+    let is_uneven = cells.shown.iter().any(|(load, _)| load.balance != Balance::Even);
+    match model.cluster_state().counts.not_preferred {
+        count @ 1.. if is_uneven => {
+            format!("{} not preferred; on page 5, p elects", format::counted(count as i64, "leader"))
+        }
+        _ => String::new(),
+    }
+}
+
 /// Describes the brokers without a cell, as in `and 70 more on page 3, with 45 to 52 leaders`.
 fn describe_hidden(hidden: &[BrokerLoad]) -> String {
-    if hidden.is_empty() {
-        return String::new();
-    }
-
     let failed = hidden.iter().filter(|load| load.is_out_of_service).count();
     let leaders: Option<Vec<i64>> = hidden.iter().map(|load| load.tallies.leads.at_least()).collect();
     let range = leaders.and_then(|counts| Some((*counts.iter().min()?, *counts.iter().max()?)));

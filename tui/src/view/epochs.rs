@@ -45,7 +45,7 @@ impl Section {
 /// Draws the pane with the line of time.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
-    let inner = Pane::new(theme, "Controller").note(note(model)).draw(frame, area);
+    let inner = Pane::new(theme, "Active controller").note(note(model)).draw(frame, area);
 
     let periods = periods(model.cluster_state());
     let mut sections = Vec::from_iter(periods.last().map(|period| current_section(model, period)));

@@ -13,16 +13,15 @@ use crate::tables::{RowId, notable_events};
 /// Draws the pane.
 pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     let theme = model.theme;
-    let inner = Pane::new(theme, "Events").hint("press 7 for all events").draw(frame, area);
-    let room = usize::from(inner.height.saturating_sub(1).max(1));
     let cluster = model.cluster_state();
+    let incident = if model.shows_overview() { Incident::latest(cluster) } else { Incident::default() };
+    let title = if incident.steps.is_empty() { "Events" } else { "Events besides the incident" };
+    let inner = Pane::new(theme, title).hint("press 7 for all events").draw(frame, area);
+
+    let room = usize::from(inner.height.saturating_sub(1).max(1));
     let (newest, if_empty) = if model.shows_overview() {
-        let incident = Incident::latest(cluster);
         let others = notable_events::groups(cluster).filter(|group| !incident.tells(group));
-        (
-            events::newest(others, room),
-            if incident.steps.is_empty() { "no notable events" } else { "no other events" },
-        )
+        (events::newest(others, room), "no notable events")
     } else {
         (events::newest(cluster.event_groups.iter().rev(), room), "no events since kr started")
     };

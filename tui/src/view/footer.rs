@@ -14,6 +14,7 @@ use crate::cli_equivalent;
 use crate::commands::{COMMANDS, Command, CommandAction, CommandRisk, RecordAction, ScenarioAction};
 use crate::model::scenario::ScenarioRun;
 use crate::model::{Model, Overlay, Page, Screen};
+use crate::tables::Entity;
 use crate::theme::{Part, Tone};
 
 use super::text::fit;
@@ -103,7 +104,11 @@ fn page_hints(model: &Model, area: Rect) -> Vec<(&'static str, &'static str)> {
     let mut shown: Vec<(&str, &str)> = hinted
         .filter_map(|command| {
             let hint = command.hint.filter(|_| deserves_room(model, command))?;
-            let hint = if command.what == CommandAction::Pause { pause_hint(model) } else { hint };
+            let hint = match (command.what, model.page()) {
+                (CommandAction::Pause, _) => pause_hint(model),
+                (CommandAction::Open, Page::Detail(Entity::Broker(_))) => "replicas",
+                _ => hint,
+            };
             Some((command.keys_on(model).next()?, hint))
         })
         .collect();

@@ -330,7 +330,7 @@ impl GroupPage<'_> {
     fn draw_stacked(&self, frame: &mut Frame<'_>, area: Rect) {
         let theme = self.theme;
         let tables = GroupTables::of(self.model, self.id, self.track);
-        let inner = self.aged(Pane::new(theme, "Why?")).focused(has_focus(self.model)).draw(frame, area);
+        let inner = area.inner(PANE_MARGIN);
         let mut lines = [self.explanation(inner.width), tables.lag_by_topic(inner.width)].concat();
         let height = usize::from(inner.height);
 
@@ -339,6 +339,11 @@ impl GroupPage<'_> {
         let total =
             lines.len() + GroupTable::ALL.map(|table| length(tables.len(table))).iter().sum::<usize>();
         let top = self.model.detail_top.min(total.saturating_sub(height));
+
+        let title = if top < lines.len() { "Why?" } else { "Partitions and members" };
+        let first_row = lines.len() + 2;
+        let remark = if first_row >= top + height { tables.describe_most_lag() } else { Line::default() };
+        self.aged(Pane::new(theme, title)).remark(remark).focused(has_focus(self.model)).draw(frame, area);
 
         for table in GroupTable::ALL {
             let count = tables.len(table);

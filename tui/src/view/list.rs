@@ -64,8 +64,9 @@ pub fn cell(model: &Model, column: &Column, row: RowId) -> Span<'static> {
 /// Returns the heading of a column, with the arrow if the list is sorted by it.
 pub fn heading(column: &Column, arrow: Option<&str>) -> Heading {
     let title = arrow.map_or_else(|| column.title.to_owned(), |arrow| format!("{} {arrow}", column.title));
-    let heading =
-        if column.is_right { Heading::right(title) } else { Heading::left(title) }.rank(column.rank);
+    // The column by which the rows are sorted is dropped last.
+    let rank = if arrow.is_some() { 0 } else { column.rank };
+    let heading = if column.is_right { Heading::right(title) } else { Heading::left(title) }.rank(rank);
     let heading = if column.has_names { heading.names() } else { heading };
     let heading = if column.is_secondary { heading.secondary() } else { heading };
     let heading = if column.words.is_some() { heading.states() } else { heading };

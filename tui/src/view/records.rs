@@ -206,7 +206,9 @@ fn completeness(browser: &RecordBrowser, found: &SearchProgress) -> (String, Ton
     } else if found.has_older || found.has_newer || browser.is_following() {
         (String::new(), Tone::Dim)
     } else if browser.request.query.is_some() {
-        ("all records searched".to_owned(), Tone::Good)
+        let searched =
+            if browser.request.partition.is_some() { "only this partition" } else { "all records" };
+        (format!("{searched} searched"), Tone::Good)
     } else {
         ("all listed".to_owned(), Tone::Dim)
     }

@@ -55,7 +55,11 @@ fn page_name(page: &Page, previous: Option<&Page>) -> String {
                 Scope::Broker(id) => format!("broker {id}"),
                 Scope::Partition(topic_partition) => topic_partition.to_string(),
             };
-            if *screen == Screen::Partitions { owner } else { format!("{} of {owner}", screen.title()) }
+            match (screen, scope) {
+                (Screen::Partitions, Scope::Broker(_)) => "replicas".to_owned(),
+                (Screen::Partitions, _) => owner,
+                _ => format!("{} of {owner}", screen.title()),
+            }
         }
         Page::Detail(Entity::Broker(id)) => format!("broker {id}"),
         Page::Detail(Entity::Voter(id)) => format!("node {id}"),

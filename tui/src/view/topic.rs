@@ -98,6 +98,7 @@ fn draw_scrolling_band(frame: &mut Frame<'_>, model: &Model, topic: &TopicEntry,
     let with_inherited = is_page;
 
     let mut lines = readers(model, name, width);
+    let reader_lines = lines.len();
     if has_config_pane {
         let pane = Pane::new(theme, "Configs set on this topic").hint(keys).focused(has_focus);
         let inner = pane.draw(frame, config_area);
@@ -117,12 +118,15 @@ fn draw_scrolling_band(frame: &mut Frame<'_>, model: &Model, topic: &TopicEntry,
 
     let polled = cluster.unrecorded.readers.as_ref();
     let readers_age = polled.map(|(as_of, _)| age_after(theme, cluster.now, *as_of, READERS_CURRENT));
-    let pane = Pane::new(theme, "Groups that read it").note(readers_age.unwrap_or_default());
+    let top =
+        model.detail_top.min(lines.len().saturating_sub(usize::from(main_area.inner(PANE_MARGIN).height)));
+    let title = if top < reader_lines { "Groups that read it" } else { "Details" };
+    let pane = Pane::new(theme, title).note(readers_age.unwrap_or_default());
     let inner = pane.hint(if has_config_pane { "" } else { keys }).focused(has_focus).draw(frame, main_area);
     paragraph(frame, theme, inner, lines, model.detail_top);
 }
 
-/// Returns the summary line of a topic: health, partitions, replicas, records, size and last write, and on a wide screen its id.
+/// Returns the summary line of a topic: health, partitions, replicas, retention, records, size, last write, and on a wide screen its id.
 fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
     let theme = model.theme;
     let cluster = model.cluster_state();
@@ -143,6 +147,7 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
         ("partitions", Some(format::count(topic.columns.len() as i64))),
         ("replicas", replicas.map(|factor| factor.to_string())),
         ("min.isr", Some(text_or(summary.and_then(|summary| summary.min_isr()), "?"))),
+        ("retention", retention(model, name)),
         ("records", Some(records)),
         ("leader size", measured.and_then(|found| found.latest.size).map(format::bytes)),
         ("last write", cluster.unrecorded.last_write_of(name)),
@@ -157,6 +162,23 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
         ]);
     }
     line
+}
+
+/// Describes how long a topic keeps its records, as in `7d`, `7d, 1GiB` or `compacted`, if all its configs are known.
+fn retention(model: &Model, topic: &str) -> Option<String> {
+    let configs = model.cluster_state().unrecorded.configs_of(topic)?.1.as_ref().ok()?;
+    let value = |name: &str| configs.iter().find(|config| &*config.name == name)?.value.as_deref();
+    let limit = |name| value(name).filter(|value| *value != "-1").map(|value| show_value(name, value));
+
+    let policy = value("cleanup.policy")?;
+    let mut rules = Vec::new();
+    if policy.contains("compact") {
+        rules.push("compacted".into());
+    }
+    if policy.contains("delete") {
+        rules.extend(["retention.ms", "retention.bytes"].into_iter().filter_map(limit));
+    }
+    Some(if rules.is_empty() { "unlimited".to_owned() } else { rules.join(", ") })
 }
 
 /// Draws the current rate and its history, or the reason why they are unknown.

@@ -18,7 +18,7 @@ use super::widgets::paragraph;
 use crate::model::incident::Incident;
 use crate::model::verdict::{Phrase, SEPARATOR, Verdict};
 use crate::model::{Model, overview};
-use crate::theme::{Theme, Tone};
+use crate::theme::Theme;
 
 /// Gap after the headline, and indent of the further lines.
 const GAP: &str = "  ";
@@ -62,23 +62,29 @@ pub fn draw(frame: &mut Frame<'_>, model: &Model, area: Rect) {
     paragraph(frame, theme, area, lines, 0);
 }
 
-/// Returns the steps of an incident after the time of the first one. The oldest are left out if the line is too short.
+/// Returns the steps of an incident after the time of the first one. A short line keeps the cause and the latest steps.
 fn chain(model: &Model, incident: &Incident, width: usize) -> Option<Line<'static>> {
     let theme = model.theme;
     let cluster = model.cluster_state();
-    let from = |first: usize| {
-        let steps = &incident.steps[first..];
-        let mut line =
-            theme.line(format!("{GAP}{} ", cluster.zone.moment(steps[0].0, cluster.now)), Tone::Dim);
-        for (index, (_, text)) in steps.iter().enumerate() {
-            line.extend((index > 0).then(|| theme.dim(format!(" {} ", theme.symbols().arrow))));
-            line.push_span(theme.plain(text));
+    let ((began, cause), later) = incident.steps.split_first()?;
+    let without = |skipped: usize| {
+        let gap = (skipped > 0).then_some(theme.symbols().cut);
+        let texts = gap.into_iter().chain(later[skipped..].iter().map(|(_, text)| text.as_str()));
+
+        let time = theme.dim(format!("{GAP}{} ", cluster.zone.moment(*began, cluster.now)));
+        let mut line = time + theme.plain(cause);
+        for text in texts {
+            line.extend([theme.dim(format!(" {} ", theme.symbols().arrow)), theme.plain(text)]);
         }
         line
     };
 
-    let last = incident.steps.len().checked_sub(1)?;
-    Some((0..last).map(from).find(|line| line.width() <= width).unwrap_or_else(|| from(last)))
+    Some(
+        (0..later.len())
+            .map(without)
+            .find(|line| line.width() <= width)
+            .unwrap_or_else(|| without(later.len())),
+    )
 }
 
 fn headline(theme: Theme, verdict: &Verdict) -> Span<'static> {

@@ -224,7 +224,7 @@ fn dead_broker_is_told_once_with_the_same_counts() {
     scene.robot.expect("1 down 42s ░").expect("0 leaders 9 out of sync");
 
     scene.robot.send(Msg::Resize { columns: 120, rows: 45 });
-    scene.robot.expect("no other events");
+    scene.robot.expect("Events besides the incident").expect("no notable events");
 }
 
 #[test]
@@ -237,6 +237,7 @@ fn chain_of_events_begins_anew_after_a_recovery_and_ends_with_the_incident() {
     scene.poll();
     scene.robot.expect("9 ISRs shrank → broker 1 back → 9 ISRs grew → 3 leaders moved");
 
+    scene.wait(5);
     let text = scene.kill(2).expect("broker 2 fenced → 3 leaders moved → 9 ISRs shrank").text();
     assert!(!text.lines().nth(3).unwrap().contains("broker 1"), "{text}");
     scene.wait(600);
@@ -414,6 +415,18 @@ fn rows_stay_in_place_while_the_user_moves_among_them() {
     scene.wait(15);
     assert_ne!(scene.robot.model.list().rows, rows);
     assert_eq!(scene.robot.model.list().cursor, cursor);
+}
+
+#[test]
+fn new_topic_comes_last_while_the_user_moves() {
+    let mut scene = Scene::large(12, 0);
+    scene.robot.press("down down");
+
+    scene.topics.insert(0, ("audit".to_owned(), 12));
+    scene.poll();
+
+    assert!(!scene.robot.expect("shop.events.000").text().contains("audit"));
+    scene.robot.press("end").expect("audit");
 }
 
 #[test]

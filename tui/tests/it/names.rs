@@ -133,15 +133,35 @@ fn click_on_a_heading_sorts_and_then_reverses() {
     }
 }
 
+/// Returns the command lines of the injected faults.
+fn faults(robot: &Robot) -> Vec<String> {
+    let sent = robot.wanted.iter().filter_map(|cmd| match cmd {
+        Cmd::Task(TaskCommand::Act(running)) => Some(running.command.line("")),
+        _ => None,
+    });
+    sent.collect()
+}
+
+#[test]
+fn palette_injects_a_fault_only_by_its_whole_name() {
+    for typed in ["kil", "power", "fd"] {
+        assert_eq!(faults(robot().press("8 :").write(typed).press("enter enter")), [""; 0], "{typed}");
+    }
+    assert_eq!(faults(robot().press("8 :").write("kill").press("enter")).len(), 1);
+}
+
+#[test]
+fn text_that_matches_no_column_sorts_nothing() {
+    let mut robot = robot();
+    let before = robot.press("6").model.list().sort;
+    assert_eq!(robot.press("s").write("zzz").press("enter").model.list().sort, before);
+}
+
 #[test]
 fn fault_must_be_selected_in_the_menu() {
-    let faults = |robot: &Robot| {
-        let sent = robot.wanted.iter().filter_map(|cmd| match cmd {
-            Cmd::Task(TaskCommand::Act(running)) => Some(running.command.line("")),
-            _ => None,
-        });
-        Vec::from_iter(sent)
-    };
+    for keys in ["3 ! n o enter", "3 ! p backspace enter"] {
+        assert_eq!(faults(robot().press(keys)), [""; 0], "{keys}");
+    }
     for keys in ["3 ! enter enter", "1 tab ! enter", "2 ! enter", "6 ! enter", "3 ! down x y z enter"] {
         assert_eq!(faults(robot().press(keys)), [""; 0], "{keys}");
     }

@@ -105,6 +105,22 @@ fn brokers_and_groups_of_the_overview_can_be_opened() {
 }
 
 #[test]
+fn page_of_a_broker_opens_its_replicas() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    robot.press("tab down enter").expect("enter replicas");
+
+    robot.press("enter").expect("broker 2 > replicas").expect("Partitions: 14").expect("--broker 2");
+    assert!(!robot.text().contains("audit"));
+}
+
+#[test]
+fn column_that_does_not_fit_appears_if_it_sorts_the_list() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    assert!(!robot.press("3").text().contains("PREFERRED"));
+    robot.press("s").write("preferred").press("enter").expect("PREFERRED");
+}
+
+#[test]
 fn stuck_group_has_the_colour_of_a_warning_before_it_is_an_alarm() {
     let robot = incident(160, 45);
     let styles = robot.styles();

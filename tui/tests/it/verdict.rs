@@ -219,6 +219,25 @@ fn overview_omits_the_start_of_the_cluster_but_not_the_return_of_a_broker() {
 }
 
 #[test]
+fn lost_controller_begins_a_new_chain_after_a_recovery() {
+    let broker = BrokerChange { broker: NodeId(1), epoch: None };
+    let mut robot = healthy();
+    report(&mut robot, Change::Fence(broker.clone()));
+    report(&mut robot, Change::Unfence(broker));
+    robot.expect("broker 1 back");
+
+    let (from, from_epoch) = (Some(NodeId(2)), Some(LeaderEpoch(3)));
+    report(&mut robot, Change::Controller { from, to: None, from_epoch, to_epoch: None, without: None });
+
+    assert!(!robot.expect("no active controller").text().contains("broker 1 back"));
+}
+
+#[test]
+fn short_line_keeps_the_cause_and_the_latest_step() {
+    Robot::new(60, 24, Palette::Mono).expect("broker 2 fenced -> ~ -> 12 ISRs shrank");
+}
+
+#[test]
 fn name_of_a_topic_has_priority_over_its_state() {
     let name = "prod.billing.invoice-line.updated.v1";
     let mut robot = Robot::new(80, 24, Palette::Mono);

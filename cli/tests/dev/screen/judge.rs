@@ -132,7 +132,7 @@ fn active_controller(frame: &Frame, truth: &Truth) -> Result<(), String> {
         if let Some(newest) = pane.rows("ACTIVE").first() {
             compare(Drawn::parse(newest["ACTIVE"]).value.zip(Drawn::parse(newest["EPOCH"]).value))?;
         }
-        if pane.title == "Controller" || pane.title.starts_with("Quorum") {
+        if pane.title == "Active controller" || pane.title.starts_with("Quorum") {
             compare(last_controller(&pane.lines[0]))?;
         }
     }

@@ -36,7 +36,7 @@ pub(crate) fn successor_resumes(seen: &Observed) -> Option<String> {
         seen.replicas(Log::Partition, &BROKERS).read_again(1).filter(|again| again.end == dead.end)?;
     Some(format!(
         "The group rebalanced after a session timeout of {}s; Kafka's default is 45s. Consumer B got all partitions, resumed the first at the committed \
-         offset {}, and read {} again that consumer A had not committed.",
+         offset {}, and read {} of it again that consumer A had not committed.",
         SESSION_TIMEOUT.as_secs(),
         count(again.start.0),
         counted(again.end - again.start, "record"),

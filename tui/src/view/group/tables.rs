@@ -105,6 +105,15 @@ impl<'a> GroupTables<'a> {
         wrap(self.theme.dim("lag by topic: ") + self.theme.plain(first_few(sums, TOPICS_MAX)), width, 2)
     }
 
+    /// Names the partition with the most lag and its owner. Empty if no partition is known to have any.
+    pub fn describe_most_lag(&self) -> Line<'static> {
+        let lagging = self.partitions.iter().filter(|partition| partition.lag > Some(0));
+        let Some(worst) = lagging.max_by_key(|partition| partition.lag) else { return Line::default() };
+
+        let [name, owner, ..] = &self.partition(worst)[..] else { return Line::default() };
+        self.theme.dim("most lag in ") + name.clone() + self.theme.dim(", owner ") + owner.clone()
+    }
+
     /// Returns the number of rows of a table.
     pub fn len(&self, table: GroupTable) -> usize {
         match table {
