@@ -34,7 +34,7 @@ const EXAMPLES: &str = "Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct DoctorArgs {
-    /// Exit with code 3 if a finding has at least this severity, or if there is an alarm
+    /// Exit with code 3 if a finding has at least this severity; with "alarm", only for an alarm
     #[arg(long, value_parser = FailOn::parser(), value_name = "SEVERITY", default_value = "error")]
     fail_on: FailOn,
     /// Only run these checks
