@@ -353,6 +353,7 @@ pub static COMMANDS: &[Command] = &[
     )
     .hint("search")
     .when(Model::shows_records),
+    of_records(RecordAction::Follow, "follow", &["f"], "follow new records; again to stop").hint("follow"),
     in_record(InspectAction::Fold, "fold", &["enter"], "fold or unfold the line of the open record")
         .hint("fold"),
     in_record(InspectAction::Match(1), "next-match", &["tab"], "next match in the open record"),
@@ -382,7 +383,6 @@ pub static COMMANDS: &[Command] = &[
     in_record(InspectAction::Original, "original", &["O"], "open the original of a dead letter")
         .when(|model| model.selected_origin().is_some()),
     of_records(RecordAction::From, "from", &["t"], "read records from a time or an offset").hint("from"),
-    of_records(RecordAction::Follow, "follow", &["f"], "follow new records; again to stop").hint("follow"),
     of_records(RecordAction::CopyValue, "copy-value", &["c"], "copy the value of the record")
         .hint("copy")
         .when(Model::shows_records),

@@ -66,7 +66,7 @@ impl Closeness {
 type Found = Vec<(Closeness, PaletteEntry)>;
 
 /// Returns the entries for the typed text, the best first. Of equally close ones, commands come before objects. A fault
-/// comes last, unless its whole name is typed.
+/// comes last, unless its whole name is typed and finds no object.
 pub fn entries(model: &Model, input: &str) -> Vec<PaletteEntry> {
     let cluster = model.cluster_state();
     let wanted = input.trim().to_lowercase();
@@ -107,9 +107,10 @@ pub fn entries(model: &Model, input: &str) -> Vec<PaletteEntry> {
         PaletteEntry::Command(command) => !(command.is_possible)(model),
         PaletteEntry::Object { .. } => false,
     };
+    let has_object = found.iter().any(|(_, entry)| matches!(entry, PaletteEntry::Object { .. }));
     found.sort_by_cached_key(|(closeness, entry)| {
-        let is_similar_fault = entry.is_fault() && *closeness != Closeness::Whole;
-        (is_similar_fault, *closeness, entry.is_fault(), is_unavailable(entry), has_other_case(entry))
+        let is_doubtful_fault = entry.is_fault() && (has_object || *closeness != Closeness::Whole);
+        (is_doubtful_fault, *closeness, is_unavailable(entry), has_other_case(entry))
     });
     found.into_iter().map(|(_, entry)| entry).collect()
 }

@@ -102,10 +102,18 @@ impl Incident {
             by_kind.entry(kind).or_default().push(*link);
         }
 
+        // After a controlled shutdown, fencing is the last step, and causes nothing.
+        let brokers_of = |kind| by_kind.get(&kind).map(|links| brokers(links.iter()));
+        if brokers_of(StepKind::Shutdown) == brokers_of(StepKind::Fence) {
+            by_kind.remove(&StepKind::Fence);
+        }
+
         // With several brokers, a partition can change twice, and a sum of events is no number of partitions.
         let is_countable = brokers(links.iter().map(|(_, link)| link)).len() <= 1;
         let step = |(kind, links): (StepKind, Vec<Link<'_>>)| {
-            Some((links[0].0.at, describe(kind, &links, is_countable)?))
+            // The step names only the last election.
+            let link = if kind == StepKind::FirstElection { links.last() } else { links.first() };
+            Some((link?.0.at, describe(kind, &links, is_countable)?))
         };
         Self {
             steps: by_kind.into_iter().filter_map(step).collect(),
@@ -123,7 +131,8 @@ impl Incident {
 fn links(cluster: &ClusterState) -> Vec<(StepKind, Link<'_>)> {
     let mut links: Vec<(StepKind, Link<'_>)> = Vec::new();
     let mut failed: Option<Time> = None;
-    let mut has_lost_controller = false;
+    // True after an event that is never the aftermath of a recovery.
+    let mut is_begun = false;
     for group in notable_events::groups(cluster) {
         let Some(event) = cluster.event(group.newest) else { break };
         let Some(kind) = StepKind::new(&event.change) else { continue };
@@ -132,7 +141,7 @@ fn links(cluster: &ClusterState) -> Vec<(StepKind, Link<'_>)> {
         let precedes_failure_by = |time| failed.is_some_and(|failed| failed.since(group.at) >= time);
         let is_of_previous = match kind {
             StepKind::Failover => precedes_failure_by(HANDOVER),
-            _ => kind.is_recovery() && (precedes_failure_by(AFTERMATH) || has_lost_controller),
+            _ => kind.is_recovery() && (precedes_failure_by(AFTERMATH) || is_begun),
         };
         if is_after_pause || is_of_previous || recent::known_time(event.when).is_none() {
             break;
@@ -140,7 +149,7 @@ fn links(cluster: &ClusterState) -> Vec<(StepKind, Link<'_>)> {
         if kind.is_failure() {
             failed = Some(group.at);
         }
-        has_lost_controller |= kind == StepKind::FirstElection;
+        is_begun |= matches!(kind, StepKind::FirstElection | StepKind::Shutdown);
         links.push((kind, (group, &event.change)));
     }
     links.reverse();

@@ -152,7 +152,7 @@ const COLUMNS: &[Column] = &[
             Some(directories) => Field::Bytes(
                 directories.iter().flat_map(|directory| &directory.replicas).map(|(_, bytes)| *bytes).sum(),
             ),
-            None => Field::Missing("-"),
+            None => Field::Missing("?"),
         }
     })
     .measured(Measure::Bytes)

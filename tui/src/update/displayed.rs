@@ -76,10 +76,10 @@ fn shows_sizes(model: &Model, layout: &Areas) -> bool {
     let list = model.list();
     let shows_column =
         |id: &str| model.screen().table().column(id).is_some_and(|column| !list.hidden.contains(column.id));
-    let is_wide = layout.main.width >= 100;
+    let fits_size = layout.main.width >= 100 || list.sort.is_some_and(|(sorted, _)| sorted == "size");
     // The overview needs sizes only for its export, which has the partitions with problems.
     let counts = model.cluster_state().counts;
     let is_without_table =
         model.screen() == Screen::Pulse && counts.under_replicated + counts.under_min + counts.offline == 0;
-    is_wide && !is_without_table && (shows_column("size") || shows_column("disk"))
+    shows_column("disk") || (fits_size && !is_without_table && shows_column("size"))
 }

@@ -5,9 +5,6 @@ use kr_monitor::recording::input::{Key, KeyCode};
 use super::text_input;
 use crate::model::is_menu_word;
 
-/// Number of entries that may share a word which selects the first of them.
-const SHARED_BY_MAX: usize = 2;
-
 /// Result of a key in a menu.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MenuChoice {
@@ -60,8 +57,7 @@ pub fn key(typed: &mut String, key: Key, cursor: Option<usize>, entries: &[Strin
     }
 }
 
-/// Returns the first entry that starts with the text, or else the first that has a word which does. A word that many
-/// entries share, such as "node", selects none.
+/// Returns the first entry that starts with the text, or else the only one that has a word which does.
 fn best_match(typed: &str, entries: &[String]) -> Option<usize> {
     let wanted = typed.to_lowercase();
     let entries: Vec<String> = entries.iter().map(|entry| entry.to_lowercase()).collect();
@@ -71,6 +67,5 @@ fn best_match(typed: &str, entries: &[String]) -> Option<usize> {
 
     let has_word =
         |entry: &String| [' ', '-'].iter().any(|before| entry.contains(&format!("{before}{wanted}")));
-    let matches = entries.iter().filter(|entry| has_word(entry)).count();
-    entries.iter().position(has_word).filter(|_| matches <= SHARED_BY_MAX)
+    entries.iter().position(has_word).filter(|first| entries.iter().rposition(has_word) == Some(*first))
 }

@@ -264,6 +264,9 @@ fn broker(model: &Model, id: NodeId, width: u16) -> Vec<Line<'static>> {
         let text = format!("connection from here: {}", describe_reachability(&seen.value));
         add(&mut lines, theme.plain(text) + outdated_remark(theme, cluster.reach_age(id)), width, 0);
     }
+    let configs =
+        crate::cli_equivalent::in_advice(model, &format!("configs: `kr broker config get {id} --all`"));
+    add(&mut lines, theme.line(configs, Tone::Dim), width, 2);
 
     if broker.is_fenced || (cluster.has_no_controller() && cluster.is_silent(id)) {
         lines.push(section(theme, "Effect of its failure", width));

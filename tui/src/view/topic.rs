@@ -157,7 +157,7 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
     let mut line = Line::from(theme.span(health.label(), partitions::tone(health)));
     for (label, value) in facts.into_iter().filter_map(|(label, value)| Some((label, value?))) {
         line.extend([
-            theme.dim(format!("  {label}{TIE}")),
+            theme.dim(format!("  {}{TIE}", label.replace(' ', &TIE.to_string()))),
             theme.plain(value.replace(' ', &TIE.to_string())),
         ]);
     }
@@ -168,7 +168,8 @@ fn facts(model: &Model, topic: &TopicEntry) -> Line<'static> {
 fn retention(model: &Model, topic: &str) -> Option<String> {
     let configs = model.cluster_state().unrecorded.configs_of(topic)?.1.as_ref().ok()?;
     let value = |name: &str| configs.iter().find(|config| &*config.name == name)?.value.as_deref();
-    let limit = |name| value(name).filter(|value| *value != "-1").map(|value| show_value(name, value));
+    let is_limit = |value: &&str| value.parse().is_ok_and(|number: i64| (0..i64::MAX).contains(&number));
+    let limit = |name| value(name).filter(is_limit).map(|value| show_value(name, value));
 
     let policy = value("cleanup.policy")?;
     let mut rules = Vec::new();

@@ -31,7 +31,8 @@ fn with_confusing_names() -> Robot {
         }
         Arc::new(topic)
     };
-    let topics = [("Shard", 1), ("groups", 1), ("shard", 12), ("shard-7", 2)].map(topic).into();
+    let topics =
+        [("Shard", 1), ("groups", 1), ("shard", 12), ("shard-7", 2), ("slow-orders", 1)].map(topic).into();
 
     let mut scene = Scene::small(1);
     scene.observe(Observation::Topics, Topics { is_complete: true, topics, gone: Vec::new() });
@@ -148,6 +149,10 @@ fn palette_injects_a_fault_only_by_its_whole_name() {
         assert_eq!(faults(robot().press("8 :").write(typed).press("enter enter")), [""; 0], "{typed}");
     }
     assert_eq!(faults(robot().press("8 :").write("kill").press("enter")).len(), 1);
+
+    let mut robot = with_confusing_names();
+    robot.press("8 :").write("slow").press("enter").expect("Topics › slow-orders");
+    assert_eq!(faults(&robot), [""; 0]);
 }
 
 #[test]
@@ -159,7 +164,7 @@ fn text_that_matches_no_column_sorts_nothing() {
 
 #[test]
 fn fault_must_be_selected_in_the_menu() {
-    for keys in ["3 ! n o enter", "3 ! p backspace enter"] {
+    for keys in ["3 ! n o enter", "3 ! d i s k enter", "3 ! p backspace enter"] {
         assert_eq!(faults(robot().press(keys)), [""; 0], "{keys}");
     }
     for keys in ["3 ! enter enter", "1 tab ! enter", "2 ! enter", "6 ! enter", "3 ! down x y z enter"] {

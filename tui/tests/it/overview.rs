@@ -114,6 +114,14 @@ fn page_of_a_broker_opens_its_replicas() {
 }
 
 #[test]
+fn sizes_are_requested_wherever_a_narrow_list_shows_them() {
+    let mut robot = Robot::new(80, 24, Palette::Mono);
+    assert!(robot.press("3").expect("DISK").model.focus.sizes);
+    assert!(!robot.press("5").model.focus.sizes);
+    assert!(robot.press("s").write("size").press("enter").expect("SIZE").model.focus.sizes);
+}
+
+#[test]
 fn column_that_does_not_fit_appears_if_it_sorts_the_list() {
     let mut robot = Robot::new(80, 24, Palette::Mono);
     assert!(!robot.press("3").text().contains("PREFERRED"));

@@ -233,6 +233,18 @@ fn lost_controller_begins_a_new_chain_after_a_recovery() {
 }
 
 #[test]
+fn each_restart_of_a_quick_roll_has_its_own_chain() {
+    let broker = |id| BrokerChange { broker: NodeId(id), epoch: None };
+    let mut robot = healthy();
+    for id in [1, 2] {
+        for step in [Change::Shutdown, Change::Fence, Change::Unfence] {
+            report(&mut robot, step(broker(id)));
+        }
+        robot.expect(&format!("broker {id} shutting down -> broker {id} back"));
+    }
+}
+
+#[test]
 fn short_line_keeps_the_cause_and_the_latest_step() {
     Robot::new(60, 24, Palette::Mono).expect("broker 2 fenced -> ~ -> 12 ISRs shrank");
 }

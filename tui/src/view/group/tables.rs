@@ -107,7 +107,8 @@ impl<'a> GroupTables<'a> {
 
     /// Names the partition with the most lag and its owner. Empty if no partition is known to have any.
     pub fn describe_most_lag(&self) -> Line<'static> {
-        let lagging = self.partitions.iter().filter(|partition| partition.lag > Some(0));
+        let shown = self.shown.iter().map(|index| &self.partitions[*index]);
+        let lagging = shown.filter(|partition| partition.lag > Some(0));
         let Some(worst) = lagging.max_by_key(|partition| partition.lag) else { return Line::default() };
 
         let [name, owner, ..] = &self.partition(worst)[..] else { return Line::default() };
