@@ -255,8 +255,9 @@ fn play_zombie_controller(session: &mut Session) {
         ("LIVE", "8"),
         ("zombie", "z"),
         ("enter:", "\r"),
-        ("believed", "\r"),
+        ("believe", "\r"),
         ("alone", "\r"),
+        ("fetched", "\r"),
         ("existed", "q"),
     ];
     for (shown, keys) in steps {
