@@ -80,6 +80,7 @@ impl Session {
         // The overview needs this height to list all partitions.
         terminal.resize(45, if is_large { 160 } else { 100 });
         terminal.wait_text("Timeline");
+        terminal.output.0.lock().unwrap().frames.retain(|text| text.contains("Timeline"));
 
         let mut session = Self {
             terminal,
