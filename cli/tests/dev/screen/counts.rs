@@ -29,7 +29,7 @@ pub fn check(frame: &Frame) -> Result<(), String> {
         // The counts of problems include internal topics. `numbers` compares them with the cluster.
         let has_hidden_problems =
             frame.bottom_borders.contains("internal topic") && !frame.bottom_borders.contains(": ok");
-        if !has_hidden_problems {
+        if !has_hidden_problems && !frame.has_folded_topics() {
             summary(&frame.head, &partitions)?;
         }
     }

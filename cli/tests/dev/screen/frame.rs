@@ -90,6 +90,12 @@ impl Frame {
             .is_some_and(|pane| has_title(pane) && (page == Page::Overview) == (pane.title == "Brokers"))
     }
 
+    /// Returns true if the overview hides partitions, because their topics are idle or room is lacking.
+    pub fn has_folded_topics(&self) -> bool {
+        let topics = self.panes.iter().filter(|pane| pane.title == "Topics");
+        topics.flat_map(|pane| &pane.lines).any(|line| line.contains('▸'))
+    }
+
     /// Returns the first line of the verdict, which follows the header and the tabs.
     pub fn first_line(&self) -> &str {
         self.head.lines().nth(2).unwrap_or_default().trim()

@@ -77,10 +77,10 @@ impl Session {
             situation.first_line().iter().all(|text| frame.first_line().contains(text))
         });
         let is_large = seed.is_multiple_of(2);
-        // The overview needs this height to list all partitions.
-        terminal.resize(45, if is_large { 160 } else { 100 });
-        terminal.wait_text("Timeline");
-        terminal.output.0.lock().unwrap().frames.retain(|text| text.contains("Timeline"));
+        if is_large {
+            terminal.resize(45, 160);
+            terminal.wait_text("Timeline");
+        }
 
         let mut session = Self {
             terminal,

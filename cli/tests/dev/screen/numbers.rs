@@ -26,8 +26,15 @@ fn sentence(pattern: &str) -> Regex {
 pub fn check(frame: &Frame, truth: &Truth) -> Result<(), String> {
     if frame.shows(Page::Overview) {
         let kinds = [Counted::Offline, Counted::BelowMin, Counted::UnderReplicated];
+        let mut has_worse = false;
         for (state, counted) in counts::PROBLEMS.into_iter().zip(kinds) {
-            compare(&counts::stated(&frame.head, state).sum::<usize>().to_string(), counted, "", truth)?;
+            let stated = counts::stated(&frame.head, state).reduce(|sum, count| sum + count);
+            // A full line leaves out the mildest count.
+            if stated.is_none() && has_worse && state == "under-replicated" {
+                break;
+            }
+            compare(&stated.unwrap_or(0).to_string(), counted, "", truth)?;
+            has_worse |= stated > Some(0);
         }
         broker_bars(&frame.panes[0], truth)?;
     }

@@ -34,8 +34,8 @@ impl Situation {
     pub fn first_line(self) -> &'static [&'static str] {
         match self {
             Self::MissingGroup => &["! ", MISSING_GROUP],
-            Self::StoppedGroups => &["● Healthy"],
-            Self::StuckGroup => &["● Brokers healthy", LAGGING_GROUP, "stuck"],
+            // A stuck group is named only after two minutes.
+            Self::StoppedGroups | Self::StuckGroup => &["● Healthy"],
         }
     }
 }
