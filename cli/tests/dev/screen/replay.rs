@@ -18,27 +18,33 @@ pub struct Verdict {
     headline: String,
     /// Number of alarms in the header.
     alarms: Option<String>,
-    /// Number of partitions for each of [`counts::PROBLEMS`].
-    problems: [usize; 3],
+    /// Number of partitions for each of [`counts::PROBLEMS`]. Beside worse ones, the last is left out, as a full line does.
+    problems: Vec<usize>,
 }
 
 impl Verdict {
     pub fn parse(overview: &Frame) -> Self {
         let headline = overview.first_line().split("  ").next().unwrap_or_default();
         let header = overview.head.lines().next().unwrap_or_default();
+        let mut problems =
+            Vec::from(counts::PROBLEMS.map(|state| counts::stated(&overview.head, state).sum()));
+        if problems[..2] != [0, 0] {
+            problems.pop();
+        }
+
         Self {
             headline: DURATION.replace_all(headline, "TIME").into_owned(),
             alarms: header
                 .split("  ")
                 .find(|part| part.contains(" alarm"))
                 .map(|part| part.trim().to_owned()),
-            problems: counts::PROBLEMS.map(|state| counts::stated(&overview.head, state).sum()),
+            problems,
         }
     }
 
     /// Returns true if the window of alarms has the same counts. Several causes can share the partitions.
     pub fn agrees_with(&self, window: &str) -> bool {
-        counts::PROBLEMS.into_iter().zip(self.problems).all(|(state, total)| {
+        counts::PROBLEMS.into_iter().zip(self.problems.iter().copied()).all(|(state, total)| {
             let effects: Vec<usize> = counts::stated(window, state).collect();
             effects.iter().all(|count| *count <= total) && total <= effects.iter().sum()
         })
