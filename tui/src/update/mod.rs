@@ -37,6 +37,7 @@ use kr_monitor::snapshot::{Observation, Time};
 use kr_monitor::state::ClusterState;
 use kr_wire::ids::NodeId;
 
+use self::mouse::MouseEffect;
 use crate::change::form::FormKind;
 use crate::change::record_editor::DraftSource;
 use crate::change::{ChangeRequest, RiskLevel};
@@ -81,7 +82,14 @@ fn process(model: &mut Model, msg: Msg) -> Vec<Cmd> {
     match msg {
         Msg::Typed(typed) => return typed_ahead::key(model, typed),
         Msg::Key(key) => return key_pressed(model, key),
-        Msg::Mouse(mouse) => return mouse::pressed(model, mouse),
+        Msg::Mouse(mouse) => match mouse::pressed(model, mouse) {
+            Some(MouseEffect::WindowKey(key)) => return overlay::key(model, key),
+            Some(MouseEffect::Move(by)) => move_cursor(model, by),
+            Some(MouseEffect::Open) => return open_selected(model),
+            Some(MouseEffect::Go(screen)) => return run(model, CommandAction::Go(screen)),
+            Some(MouseEffect::Sort(column)) => overlay::sort_by(model, column),
+            None => {}
+        },
         Msg::Paste(text) if Areas::of(model).is_some() => overlay::paste(model, &text),
         Msg::Paste(_) => {}
         Msg::Resize { columns, rows } => {

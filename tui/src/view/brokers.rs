@@ -9,6 +9,7 @@
 use kr_monitor::format;
 use kr_monitor::state::outage::Outage;
 use kr_monitor::state::tally::Tally;
+use kr_text::list::remainder;
 use ratatui::Frame;
 use ratatui::layout::{Margin, Rect};
 use ratatui::style::{Style, Stylize};
@@ -103,7 +104,7 @@ fn describe_hidden(hidden: &[BrokerLoad]) -> String {
         }
         None => String::new(),
     };
-    format!("and {} more on page 3{remark}", hidden.len())
+    remainder(hidden.len()).map(|more| format!("{more} on page 3{remark}")).unwrap_or_default()
 }
 
 fn number(tally: Tally) -> String {
