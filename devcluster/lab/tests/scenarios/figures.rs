@@ -424,7 +424,7 @@ async fn consumer_dies() {
         played.says(1, &["A kept partitions 0 and 1", "B took 2 and 3"]);
         assert_eq!(played.table(1), ["consumer A 0,1,2,3 0,1", "consumer B - 2,3"]);
         assert_eq!(played.table(2)[1], "consumer B 2,3 0,1,2,3");
-        let shown = played.says(2, &["timeout of 6s", "default is 45s", "offset *", "* records again"]);
+        let shown = played.says(2, &["timeout of 6s", "default is 45s", "offset *", "* records of it again"]);
 
         // The keys of commits have the versions 0 and 1, and end with the partition. Their values start with a version and the offset.
         let records = files::records(&played.directory, coordinator, &offsets.name).into_iter();

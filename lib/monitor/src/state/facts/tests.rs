@@ -95,7 +95,7 @@ fn symptoms_of_a_fenced_broker_are_one_alarm() {
     with_brokers(&mut cluster, &[(1, false), (2, true), (3, false)]);
     with_quorum(&mut cluster, 4, 9_000, &[(1, 0), (2, 8_000), (3, 10)]);
     assert_eq!(texts(&cluster), ["broker 2 is fenced: 1 partition offline, 2 partitions under-replicated"]);
-    with_quorum(&mut cluster, 4, 9_500, &[(1, 0), (2, 8_000), (3, 8_000)]);
+    with_quorum(&mut cluster, 4, 12_000, &[(1, 0), (2, 11_000), (3, 11_000)]);
     assert!(texts(&cluster)[0].starts_with("no majority of controllers"));
 }
 

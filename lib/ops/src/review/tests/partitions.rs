@@ -154,6 +154,7 @@ fn higher_minimum_waits_only_for_a_reassignment_that_can_satisfy_it() {
         ["waits until the new replicas of 1 partition are in sync; see `kr reassign status`"]
     );
     predict::update(&mut state.facts, &partition(), |at, _| at.partition.offline = nodes(&[2, 3]));
+    state.facts.brokers[1..3].iter_mut().for_each(|broker| broker.is_fenced = Some(true));
     let stuck = of(&state, [config(MIN_ISR, "1", "2")]);
     assert_eq!(stuck.risk, Risk::Lossy);
     assert_eq!(
