@@ -12,10 +12,16 @@ const SEARCHED_MAX: usize = 2_000;
 
 /// Returns the recent groups of notable events, newest first.
 pub fn groups(cluster: &ClusterState) -> impl Iterator<Item = &EventGroup> {
-    cluster.event_groups.iter().rev().take(SEARCHED_MAX).filter(|group| is_notable(cluster, group))
+    recent_groups(cluster).filter(|group| is_notable(cluster, group))
 }
 
-fn is_notable(cluster: &ClusterState, group: &EventGroup) -> bool {
+/// Returns all recent groups, newest first.
+pub fn recent_groups(cluster: &ClusterState) -> impl Iterator<Item = &EventGroup> {
+    cluster.event_groups.iter().rev().take(SEARCHED_MAX)
+}
+
+/// Returns true if the overview shows these events. For some kinds, this looks up a topic.
+pub fn is_notable(cluster: &ClusterState, group: &EventGroup) -> bool {
     let Some(event) = cluster.event(group.newest) else { return false };
     let is_internal = |name: &str| cluster.topic(name).is_some_and(|topic| topic.columns.is_internal);
     let is_from_log = event.source == Source::MetadataLog;
