@@ -136,8 +136,10 @@ fn links(cluster: &ClusterState) -> Vec<(StepKind, Link<'_>)> {
     for group in notable_events::recent_groups(cluster) {
         let Some(event) = cluster.event(group.newest) else { break };
         // This runs for each layout, so the cheap test comes first.
-        let kind = StepKind::new(&event.change).filter(|_| notable_events::is_notable(cluster, group));
-        let Some(kind) = kind else { continue };
+        let Some(kind) = StepKind::new(&event.change) else { continue };
+        if !notable_events::is_notable(cluster, group) {
+            continue;
+        }
 
         let is_after_pause = links.last().is_some_and(|(_, (later, _))| later.at.since(group.at) >= QUIET);
         let precedes_failure_by = |time| failed.is_some_and(|failed| failed.since(group.at) >= time);

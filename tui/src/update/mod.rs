@@ -244,9 +244,8 @@ fn open_partition_with_new_leader(
 
 /// Returns the partition of the page if its log has grown while it had no epochs, which must then be requested again.
 fn open_partition_with_first_records(model: &Model, observation: &Observation) -> Option<TopicPartition> {
-    let (Page::Detail(Entity::Partition(open)), Observation::Ends(seen)) = (model.page(), observation) else {
-        return None;
-    };
+    let Page::Detail(Entity::Partition(open)) = model.page() else { return None };
+    let Observation::Ends(seen) = observation else { return None };
     let has_no_epochs = model.live.epochs.get(open)?.value.epochs.as_ref().is_ok_and(Vec::is_empty);
 
     let before = model.live.ends.get(open)?.latest.value.high_watermark.as_ref().ok()?;

@@ -8,7 +8,7 @@ use crate::model::{Model, Page, Screen};
 use crate::tables::Column;
 use crate::view;
 
-/// Effect of the mouse that a key can have too.
+/// Action that a click or the wheel requests.
 pub enum MouseEffect {
     /// The open window gets this key.
     WindowKey(Key),
@@ -22,7 +22,7 @@ pub enum MouseEffect {
     Sort(&'static Column),
 }
 
-/// Handles the wheel or a click. Returns the effect that remains to be applied.
+/// Handles the wheel or a click. Returns the action that the caller must take, if any.
 pub fn pressed(model: &mut Model, mouse: Mouse) -> Option<MouseEffect> {
     let layout = Areas::of(model)?;
     let window_key = |code| MouseEffect::WindowKey(Key { code, ctrl: false, alt: false });
