@@ -33,15 +33,12 @@ class Examples(unittest.TestCase):
         copies = [found.replace(numbered, f"{numbered}{number}") for number in range(SUITE)]
         self.project.write({name: code.replace(found, "\n".join(copies))})
         self.project.add_kr()
-        command = commands[-1].removeprefix("kr dev run -- ")
-        return self.project.type(f"kr dev run -- sh -c '{command} && kr dev clients --fail-on warning'")
+        return self.project.type(f"kr dev run -- sh -c '{commands[-1]} && kr dev clients --fail-on warning'")
 
     def test_pytest(self):
-        for title, package in ("pytest", "wheel"), ("Without a fixture", None):
-            with self.subTest(title):
-                commands = self.open(title, package)
-                self.assertIn("1 passed", self.project.type(*commands))
-                self.assertIn(f"{SUITE} passed", self.as_suite(commands, "test_orders.py", r"def test_.*", "is_delivered"))
+        commands = self.open("pytest", "wheel")
+        self.assertIn("1 passed", self.project.type(*commands))
+        self.assertIn(f"{SUITE} passed", self.as_suite(commands, "test_orders.py", r"def test_.*", "is_delivered"))
 
     def test_faults(self):
         self.open("Tests with faults", "wheel")

@@ -18,7 +18,7 @@ const INTRODUCTION: &str = "\
 # Protocol
 
 The APIs and versions of Apache Kafka 4.4 that the nodes of `kr dev` support. `.ci/refresh` generates this page from the tables and
-file headers in `devcluster/node/src/api/handlers`.
+file headers in `devcluster/node/src/api/handlers`, which also list each API's behaviours and KIPs.
 
 Nodes advertise only the APIs they implement. Brokers pass *forwarded* requests to the active controller (KIP-590). Produce is
 advertised from version 0, which older versions of librdkafka require, but versions below the listed one are rejected.
@@ -30,8 +30,6 @@ struct Header {
     file: String,
     title: String,
     versions: String,
-    behaviours: String,
-    kips: String,
     left_out: String,
 }
 
@@ -86,17 +84,11 @@ fn page(headers: &[Header]) -> String {
             );
         }
     }
-    page.push_str(
-        "\n## Behaviour\n\nThe behaviour of the controller and the quorum is described in `devcluster/metadata` and ",
-    );
-    page.push_str("`devcluster/raft`.\n");
-    for header in headers {
-        line(&mut page, format_args!("\n### {}\n", header.title));
-        let items =
-            [("Behaviours", &header.behaviours), ("KIPs", &header.kips), ("Left out", &header.left_out)];
-        for (name, text) in items.into_iter().filter(|(_, text)| *text != "nothing") {
-            line(&mut page, format_args!("- {name}: {text}"));
-        }
+
+    page.push_str("\n## Left out\n\n| API | not supported |\n|---|---|\n");
+    for header in headers.iter().filter(|header| header.left_out != "nothing") {
+        let apis = header.title.split(':').next().unwrap_or_default();
+        line(&mut page, format_args!("| {apis} | {} |", header.left_out));
     }
     page
 }
@@ -134,9 +126,9 @@ fn header(path: &str, text: &str) -> Option<Header> {
         Some(lines.take_while(is_field).fold(first.to_owned(), |all, line| format!("{all} {line}")))
     };
     let versions = field(FIELDS[0])?;
-    let [behaviours, kips, left_out] = [FIELDS[1], FIELDS[2], FIELDS[3]]
+    let [_behaviours, _kips, left_out] = [FIELDS[1], FIELDS[2], FIELDS[3]]
         .map(|name| field(name).unwrap_or_else(|| panic!("{path} has versions and no line `{name}`")));
-    Some(Header { file: path.to_owned(), title, versions, behaviours, kips, left_out })
+    Some(Header { file: path.to_owned(), title, versions, left_out })
 }
 
 const FIELDS: [&str; 4] = ["versions:", "behaviours:", "kips:", "left out:"];

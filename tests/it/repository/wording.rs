@@ -40,5 +40,5 @@ fn manual_stays_short() {
     let pages = tree::files("docs", &[".md"]).into_iter().map(|file| file.text);
     let words: usize =
         pages.chain([tree::read("README.md")]).map(|page| page.split_whitespace().count()).sum();
-    assert!(words < 55_000, "the README and docs have {words} words; shorten them");
+    assert!(words < 49_000, "the README and docs have {words} words; shorten them");
 }
