@@ -5,6 +5,9 @@
 
 use std::process::Command;
 
+// This dependency only selects features; see the manifest.
+use syn as _;
+
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
 

@@ -50,6 +50,8 @@ use parse::guess::{self, Guess, has_foreign_value};
 use parse::piped_names::{self, ExpandedLine};
 use parse::{mistyped_secret, output_schema, pasted_comment, repeated_options, stray_words, tree};
 use syntax::help;
+// These dependencies only select features; see the manifest.
+use {kafka_protocol as _, num_bigint_of_jsonschema as _, once_cell as _, rustix as _, uuid as _};
 
 pub use error::{CliError, Exit};
 pub use process::environment::Environment;

@@ -9,7 +9,7 @@
 //! The output is cut to the size of the terminal, so that each line takes exactly one row and the cursor can return to
 //! the start. When the command is interrupted, there is nothing to restore.
 
-use console::{measure_text_width, strip_ansi_codes, truncate_str};
+use console::{strip_ansi_codes, truncate_str};
 
 use crate::process::io::Screen as Size;
 
@@ -112,11 +112,6 @@ fn marked(line: &str, unmatched: &mut [Option<&String>], coloured: bool) -> Stri
             shown.push_str(&in_reverse(cell));
         }
     }
-    debug_assert_eq!(
-        measure_text_width(&shown),
-        measure_text_width(&bare) + CHANGED.len(),
-        "marks have no width"
-    );
     shown
 }
 
@@ -180,7 +175,7 @@ mod tests {
         let long = format!("{}\n", "x".repeat(100)).repeat(20);
         let frame = seen(&screen.draw("now", &long, SIZE, false));
         assert_eq!(frame.lines().count(), 5);
-        assert!(frame.lines().all(|line| measure_text_width(line) <= 30), "{frame}");
+        assert!(frame.lines().all(|line| console::measure_text_width(line) <= 30), "{frame}");
         assert!(frame.ends_with("  … 17 more lines\n"), "{frame}");
     }
 

@@ -4,6 +4,7 @@
 
 mod cycles;
 mod examples;
+mod features;
 mod generated;
 mod layers;
 mod links;

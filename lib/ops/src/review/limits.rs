@@ -179,7 +179,7 @@ fn allows_batch_above_segment(topic: &Settings) -> bool {
 }
 
 fn limit_of(topic: &Settings, key: &str) -> Option<i64> {
-    debug_assert!(OTHER_KEYS.contains(&key), "the review does not read {key}");
+    assert!(OTHER_KEYS.contains(&key), "the review does not read {key}");
     parse_limit(&topic.get(key)?.value)
 }
 

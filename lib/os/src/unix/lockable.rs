@@ -14,6 +14,7 @@ pub(crate) struct Lockable {
 }
 
 impl Lockable {
+    #[expect(clippy::disallowed_macros, reason = "this crate is tested with debug assertions")]
     pub(crate) fn from_file(file: File) -> Self {
         debug_assert!(
             !fcntl_getfl(&file).is_ok_and(|flags| flags.contains(OFlags::APPEND)),
