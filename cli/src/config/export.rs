@@ -395,7 +395,7 @@ fn librdkafka_sasl(page: &mut Page, options: &Options) {
 
     if sasl.aws.signs_tokens || sasl.mechanism.as_deref() == Some(aws::MECHANISM) {
         page.comment(
-            "librdkafka has no IAM login: use OAUTHBEARER with a token callback from AWS's signer library",
+            "librdkafka has no IAM authentication: use OAUTHBEARER with a token callback from AWS's signer library",
         );
     }
     if sasl.is_delegation_token {

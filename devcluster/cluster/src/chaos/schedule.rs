@@ -131,7 +131,7 @@ impl fmt::Display for Step {
         match &self.action {
             StepAction::Rule(rule) => write!(f, "fault add {rule}"),
             StepAction::Fault(fault, duration) => write!(f, "{fault} --for {}", duration_value(*duration)),
-            StepAction::AwaitWrite => f.write_str("(the time stands still until a failed write is retried)"),
+            StepAction::AwaitWrite => f.write_str("(the schedule pauses until a failed write is retried)"),
             StepAction::Rebalance => f.write_str("rebalance --all"),
             StepAction::Evict => f.write_str("rebalance --all --evict"),
             StepAction::Restart => f.write_str("(the command is killed and started again)"),

@@ -84,7 +84,7 @@ impl<'a> ReadQuota<'a> {
     }
 
     pub fn advice(&self) -> String {
-        let condition = if self.is_of_user() { "if its members log in as that user, " } else { "" };
+        let condition = if self.is_of_user() { "if its members authenticate as that user, " } else { "" };
         format!("{condition}raise {READ_RATE}, or let the group read less; see `kr quota list`")
     }
 }
