@@ -218,9 +218,21 @@ impl CommandRunner {
     fn context(&self, io: Io) -> Context {
         let global = GlobalArgs { no_color: true, quiet: false, verbose: 0, ..self.global.clone() };
         let mut context =
-            Context::new(self.program, global, self.config.clone(), self.environment.clone(), io);
+            Context::new(self.program, global, self.current_config(), self.environment.clone(), io);
         context.connections.known_options = Some(self.client.clone());
         context
+    }
+
+    /// Returns the configuration with the safety rules that its context has got since it was opened.
+    fn current_config(&self) -> Config {
+        let mut config = self.config.clone();
+        // While the file is invalid, the known rules apply.
+        if let Ok(saved) = self.config.reload(&self.global, &self.environment)
+            && let Some(entry) = self.config.context_name().and_then(|name| saved.store.contexts.get(name))
+        {
+            config.safety.add(&entry.safety);
+        }
+        config
     }
 }
 

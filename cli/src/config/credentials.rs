@@ -24,6 +24,11 @@ impl Config {
             self.properties.retain(|property| !is_of_context(property));
         }
 
+        if self.overrules_cluster_of_shell(global, environment) {
+            self.properties
+                .retain(|property| !is_of_shell(property) || Service::of_property(&property.key).is_none());
+        }
+
         if global.is_second_cluster
             && !matches!(self.bootstrap.source, ValueSource::Context { .. })
             && !self.has_context_with(&self.bootstrap.value)
@@ -43,6 +48,14 @@ impl Config {
                     && !named.iter().any(|service| service.has_login_property(&property.key))
             });
         }
+    }
+
+    /// Returns true if the command line names a context, and the variables another cluster. Their services belong to that one.
+    fn overrules_cluster_of_shell(&self, global: &GlobalArgs, environment: &Environment) -> bool {
+        let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name)).map(split);
+        let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
+        let of_shell = of_brokers.or_else(|| context.map(|entry| entry.bootstrap_servers.clone()));
+        global.context.is_some() && of_shell.is_some_and(|servers| !self.has_context_with(&servers))
     }
 
     /// Returns true if the context that applies has one of these brokers.

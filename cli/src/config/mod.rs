@@ -61,7 +61,7 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use kr_client::options::{Address, Secret};
+use kr_client::options::Secret;
 use kr_devcluster::ClusterDir;
 use kr_health::Expectations;
 use kr_ops::error::Kind;
@@ -77,7 +77,7 @@ pub(crate) use precedence::{CONTEXT_VARIABLE, is_brokers_of_rpk, selecting_varia
 pub use safety::Safety;
 pub use secrets::SecretResolver;
 pub use servers::split;
-pub(crate) use servers::{are_among, is_local};
+pub(crate) use servers::{are_among, is_local, overlap};
 pub use store::{Color, ContextEntry, Store};
 
 /// Default address of a development cluster.
@@ -261,28 +261,37 @@ impl Config {
         Err(hints.iter().cloned().fold(CliError::new(Kind::Config, message), CliError::hint))
     }
 
-    /// Returns an error if `-c` selects a context, but properties on the command line specify the brokers of another
-    /// cluster.
+    /// Returns an error if a named context and another source have the brokers of different clusters. The credentials and
+    /// services of the one would be used with the other. Only `-b` may replace the addresses of a context.
     pub fn check_context(&self) -> Result<(), CliError> {
-        let context = self.context.as_ref().filter(|context| matches!(context.source, ValueSource::Flag(_)));
-        let (Some(context), Some(other), ValueSource::Context { .. }) =
-            (context, &self.named_by_properties, &self.bootstrap.source)
-        else {
+        let Some(context) = self.context.as_ref().filter(|context| !context.source.is_default()) else {
             return Ok(());
         };
-
-        let addresses = |servers: &[String]| -> Vec<Option<Address>> {
-            servers.iter().map(|server| server.parse().ok()).collect()
-        };
-        let own = addresses(&self.bootstrap.value);
-        if !other.source.is_of_command_line() || addresses(&other.value).iter().any(|a| own.contains(a)) {
-            return Ok(());
-        }
-
         let name = &context.value.name;
-        let source = &other.source;
-        let message = format!("context \"{name}\" and bootstrap.servers of {source} name different clusters");
-        Err(CliError::usage(message).hint("use only one of them, or select the brokers with -b"))
+        let (own, other) = match &self.bootstrap.source {
+            // The context overrules variables.
+            ValueSource::Context { .. } => {
+                let of_line =
+                    self.named_by_properties.as_ref().filter(|other| other.source.is_of_command_line());
+                (&self.bootstrap.value, of_line)
+            }
+            ValueSource::File(_) | ValueSource::Variable(_) | ValueSource::Flag("-X") => {
+                (&self.store.contexts[name].bootstrap_servers, Some(&self.bootstrap))
+            }
+            ValueSource::Flag(_) | ValueSource::Default => return Ok(()),
+        };
+        let Some(other) = other.filter(|other| !overlap(own, &other.value)) else { return Ok(()) };
+
+        let context = match &context.source {
+            source @ ValueSource::Variable(_) => format!("context \"{name}\" of {source}"),
+            _ => format!("context \"{name}\""),
+        };
+        let brokers = match &other.source {
+            source @ ValueSource::Variable(_) => source.to_string(),
+            source => format!("bootstrap.servers of {source}"),
+        };
+        Err(CliError::usage(format!("{context} and {brokers} name different clusters"))
+            .hint("use only one of them, or select the brokers with -b"))
     }
 
     /// Returns the unresolved properties from context, environment and options, in increasing order of precedence.

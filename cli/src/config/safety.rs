@@ -41,7 +41,7 @@ impl Safety {
     }
 
     /// Adds the rules of another context, so that nothing is allowed that either of them forbids.
-    pub(super) fn add(&mut self, other: &Self) {
+    pub(crate) fn add(&mut self, other: &Self) {
         self.read_only |= other.read_only;
         self.type_name |= other.type_name;
         self.tui_deletes &= other.tui_deletes;

@@ -20,7 +20,7 @@ pub(crate) fn are_among(addresses: &[String], known: &[String]) -> bool {
 }
 
 /// Returns true if two lists share an address, so that they lead to one cluster.
-pub(super) fn overlap(one: &[String], other: &[String]) -> bool {
+pub(crate) fn overlap(one: &[String], other: &[String]) -> bool {
     one.chunks(1).any(|server| other.contains(&server[0]) || are_among(server, other))
 }
 

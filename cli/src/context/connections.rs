@@ -104,14 +104,7 @@ impl Context {
 
     /// Returns a client for reading another cluster, given by the name of its context or the HOST:PORT of a broker.
     pub async fn client_of(&mut self, name: &str) -> Result<Client, CliError> {
-        let GlobalArgs { bootstrap, context, .. } = self.options_for(name, None);
-        let global = GlobalArgs {
-            bootstrap,
-            bootstrap_controllers: Vec::new(),
-            context,
-            is_second_cluster: true,
-            ..self.global.clone()
-        };
+        let global = GlobalArgs { is_second_cluster: true, ..self.options_for(name, None) };
         let config = self.config.select(&global, &self.environment)?;
         let mut options = self.options_of(&config)?;
         options.guard = Arc::new(Guard::strict(true));

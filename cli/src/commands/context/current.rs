@@ -47,6 +47,7 @@ pub fn select(args: &UseArgs, context: &mut Context) -> Result<Exit, CliError> {
     }
     store.set_current(&args.name);
     store.write(&file, lock)?;
+    overrides::require_effect(&args.name, context)?;
 
     let warnings = overrides::of_selection(&args.name, context);
     if warnings.is_empty() {

@@ -136,6 +136,9 @@ pub fn add(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError> {
     secrets.write_with(&store, &file, lock)?;
 
     context.status(format!("added context \"{}\" to {}", args.name, file.display()));
+    if args.select {
+        overrides::require_effect(&args.name, context)?;
+    }
     overrides::warn(overrides::of_new_context(&args.name, args.select, &store, context), context);
     Ok(Exit::DONE)
 }
@@ -305,19 +308,24 @@ impl GlobalSettings {
     ) -> Result<Self, CliError> {
         let mut servers = Vec::new();
         let mut pairs = Vec::new();
+        let of_options = properties_of_options(context);
         if let Some(file) = context.global.command_config.clone() {
             let text = context.config.command_config.expose();
             import::refuse_safety_rules(text)?;
-            let imported = import::of_properties(&file, text, Syntax::of(text), &context.environment);
+            let mut imported = import::of_properties(&file, text, Syntax::of(text), &context.environment);
+            spellings::remove_overriding(&mut imported, &of_options);
             let destination = SecretDestination::of(args.secrets_to.as_deref(), &file);
             pairs = import::place_secrets(&imported, name, &destination, secrets)?;
+            if context.global.bootstrap.is_empty() {
+                import::refuse_shared_secrets(name, &imported, &pairs, &context.config.store)?;
+            }
             for note in &imported.notes {
                 context.status(format!("context \"{name}\": {note}"));
             }
             servers = imported.servers;
         }
 
-        pairs.extend(properties_of_options(context));
+        pairs.extend(of_options);
 
         // `-b` overrides a bootstrap property, which overrides the servers of the file.
         let is_bootstrap = |key: &str| matches!(key, "bootstrap.servers" | "metadata.broker.list");

@@ -7,10 +7,13 @@ use toml_edit::{Array, value};
 
 use super::edit::enter_properties;
 use super::overrides;
+use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::import::{self, ImportFormat, ImportedContext, SecretDestination};
+use crate::config::overlap;
 use crate::config::secret_files::SecretFiles;
 use crate::config::{ContextEntry, Store, topic_formats};
+use kr_client::options::tunnel::ADDRESS_MAP;
 
 declare!("context import", selects: ConfigFile, needs: []);
 
@@ -35,7 +38,7 @@ pub struct ImportArgs {
     /// Copy each secret to a file in this directory, instead of referring to FILE
     #[arg(long, value_name = "DIR")]
     secrets_to: Option<PathBuf>,
-    /// Replace the brokers and client properties of existing contexts; their safety rules stay
+    /// Replace the brokers and client properties of existing contexts; their safety rules and tunnels stay
     #[arg(long)]
     replace: bool,
     /// Also make the file's current context the current one here
@@ -74,6 +77,11 @@ published!(ContextImportRow, "context import");
 
 /// Imports the contexts of a file.
 pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
+    if (GlobalArgs { context: None, ..context.global.clone() }).selects_cluster() {
+        return Err(CliError::usage("-b, -X and the other connection options have no effect on an import")
+            .hint("import the file without them, and add them with `kr context edit`"));
+    }
+
     let mut found = import::read(args.format, &args.file, &context.environment)?;
     // Contexts without brokers are skipped only if another one remains.
     if found.iter().any(|imported| !imported.servers.is_empty()) {
@@ -108,7 +116,11 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
     let mut secrets = SecretFiles::new(&store, &context.config.store);
     let mut report = Report { applied: Some(!args.dry_run), ..Report::default() };
     for (name, imported) in names.into_iter().zip(&found) {
-        let properties = import::place_secrets(imported, &name, &destination, &mut secrets)?;
+        let mut properties = import::place_secrets(imported, &name, &destination, &mut secrets)?;
+        import::refuse_shared_secrets(&name, imported, &properties, &store)?;
+        properties
+            .extend(store.contexts.get(&name).map(|entry| kept_tunnel(entry, imported)).unwrap_or_default());
+
         let mut notes = imported.notes.clone();
         notes.extend(store.contexts.get(&name).and_then(|entry| removed_properties(entry, &properties)));
         add_to_store(&mut store, &name, imported, properties)?;
@@ -136,6 +148,9 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
         }
         if !args.dry_run {
             let is_selected = args.select && validated.current.as_ref() == Some(&row.name);
+            if is_selected {
+                overrides::require_effect(&row.name, context)?;
+            }
             overrides::warn(overrides::of_new_context(&row.name, is_selected, &validated, context), context);
         }
     }
@@ -200,6 +215,17 @@ fn check(store: &Store, name: &str, imported: &ImportedContext, args: &ImportArg
         return Err(error.hint(format!("choose another name with --name{otherwise}")));
     }
     Ok(())
+}
+
+/// Returns the tunnel of a replaced context, if the file has the same brokers and no tunnel. Without it, an address such as
+/// `localhost:9092` would lead to another cluster.
+fn kept_tunnel(replaced: &ContextEntry, imported: &ImportedContext) -> Vec<(String, String)> {
+    let is_of_tunnel = |key: &str| key == ADDRESS_MAP || key.starts_with("proxy.");
+    let has_tunnel = imported.properties.iter().any(|(key, _)| is_of_tunnel(key));
+    if has_tunnel || !overlap(&replaced.bootstrap_servers, &imported.servers) {
+        return Vec::new();
+    }
+    replaced.properties.clone().into_iter().filter(|(key, _)| is_of_tunnel(key)).collect()
 }
 
 /// Returns a note with the properties of a replaced context that the file does not have.

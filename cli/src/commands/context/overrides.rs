@@ -1,9 +1,11 @@
-//! Warns if a file of the project or a variable keeps a saved change to a context from taking effect.
+//! Reports a file of the project or a variable that keeps a saved change to a context from taking effect.
+
+use kr_text::shell;
 
 use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::store::PROJECT_FILE;
-use crate::config::{Config, SourcedValue, Store, ValueSource};
+use crate::config::{Config, SourcedValue, Store, ValueSource, overlap};
 
 /// Returns the reasons why commands without options do not use the context that is saved as the current one.
 pub(super) fn of_selection(name: &str, context: &Context) -> Vec<String> {
@@ -29,13 +31,31 @@ pub(super) fn of_selection(name: &str, context: &Context) -> Vec<String> {
     }
 }
 
+/// Fails if the next command would reach another cluster than that of the context that was just selected. A script must
+/// not continue then.
+pub(super) fn require_effect(name: &str, context: &Context) -> Result<(), CliError> {
+    // The next command fails itself if the configuration is invalid.
+    let Ok(next) = next_config(None, context) else { return Ok(()) };
+    let Some(entry) = next.store.contexts.get(name).filter(|_| next.check().is_ok()) else { return Ok(()) };
+
+    let has_other_context = next.context_name().is_some_and(|other| other != name);
+    let has_other_brokers = matches!(next.bootstrap.source, ValueSource::Variable(_))
+        && !overlap(&next.bootstrap.value, &entry.bootstrap_servers);
+    if !has_other_context && !has_other_brokers {
+        return Ok(());
+    }
+    let Some(reason) = of_selection(name, context).into_iter().next() else { return Ok(()) };
+    Err(CliError::failed(format!("saved \"{name}\" as your current context, but {reason}"))
+        .hint(format!("remove that setting, or add `{}` to each command", shell::option("-c", name))))
+}
+
 /// Returns the reasons why commands do not use the settings that were just saved in `saved`, the user's file.
 pub(super) fn of_settings(name: &str, saved: &Store, context: &Context) -> Vec<String> {
     let Ok(named) = next_config(Some(name), context) else { return Vec::new() };
     let file = named.store.contexts.get(name).map(|entry| &entry.file);
     if let Some(file) = file.filter(|file| Some(*file) != named.file.as_ref()) {
         return vec![format!(
-            "this has no effect in this directory, because {} has its own context \"{name}\"",
+            "only safety rules have an effect in this directory, because {} has its own context \"{name}\"",
             file.display()
         )];
     }

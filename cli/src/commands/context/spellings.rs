@@ -4,6 +4,7 @@ use kr_client::options::properties;
 use kr_client::options::service::Service;
 use toml_edit::{Item, TableLike};
 
+use crate::config::import::ImportedContext;
 use crate::error::CliError;
 
 /// Returns an error if a property in the table of a context would override one of `given`.
@@ -36,6 +37,13 @@ pub(super) fn check(name: &str, table: &dyn TableLike, given: &[(String, String)
         format!("{loser} would have no effect, because context \"{name}\" has {}", winners.join(" and "));
     Err(CliError::usage(message)
         .hint(format!("to replace the old settings, add --unset {}", winners.join(","))))
+}
+
+/// Removes the properties of a file that would override those of options, which take precedence.
+pub(super) fn remove_overriding(of_file: &mut ImportedContext, of_options: &[(String, String)]) {
+    let is_overriding = |key: &str| of_options.iter().any(|(given, _)| overrides(key, given));
+    of_file.properties.retain(|(key, _)| !is_overriding(key));
+    of_file.secrets.retain(|secret| !is_overriding(&secret.property));
 }
 
 /// Returns true if `stored` replaces the value of `new`. The properties of a context apply in alphabetical order.

@@ -19,6 +19,12 @@ pub(super) async fn compare(
     if args.prune {
         return Err(CliError::usage("--prune applies only to files"));
     }
+    if context.global.selects_cluster() {
+        return Err(CliError::usage(
+            "-b, -c, -X and the other connection options do not apply to two clusters",
+        )
+        .hint("store the settings of each cluster with `kr context add`, and name the contexts"));
+    }
 
     let patterns = args.topics.parse()?;
     let sections: Vec<Section> = args.sections()?;
@@ -37,7 +43,7 @@ pub(super) async fn compare(
         Sign::Delete => format!("{objects} only in {left}"),
         Sign::Change | Sign::Keep => format!("{objects} with other values"),
     });
-    let verdict = if rows.is_empty() { no_differences(&report, context).to_owned() } else { counts };
+    let verdict = if rows.is_empty() { no_differences(&report, args, context).to_owned() } else { counts };
     let summary = ChangeSummary { rows, ..context.new_summary(format!("From {left} to {right}: {verdict}")) };
     Ok(Comparison { report, summary })
 }

@@ -78,7 +78,7 @@ pub(super) async fn compare(
         }
         summary.remarks.extend(lack_of_brokers(&plan, client.view().brokers().count()));
     }
-    summary.headline = headline(&summary, &report, context);
+    summary.headline = headline(&summary, &report, args, context);
     let can_apply = report.failures.is_empty() && !plan.changes.is_empty() && summary.remarks.is_empty();
     summary.next = can_apply.then(|| apply_line(paths, args)).flatten();
     Ok(Comparison { report, summary })
@@ -163,9 +163,14 @@ async fn review(
     change::review_only(context, Intent { findings, kept_rights, ..steps }).await
 }
 
-fn headline(summary: &ChangeSummary, report: &Report<ClusterDifference>, context: &mut Context) -> String {
+fn headline(
+    summary: &ChangeSummary,
+    report: &Report<ClusterDifference>,
+    args: &DiffArgs,
+    context: &mut Context,
+) -> String {
     let verdict = match report.items.is_empty() {
-        true => no_differences(report, context).to_owned(),
+        true => no_differences(report, args, context).to_owned(),
         false => row::tally(&summary.rows, |sign, objects| format!("{objects} to {}", sign.verb())),
     };
     capitalized(&format!("{}: {verdict}", context.config.place(&[])))

@@ -73,13 +73,19 @@ struct Comparison {
 }
 
 /// Returns the verdict of a comparison without differences.
-fn no_differences(report: &Report<ClusterDifference>, context: &mut Context) -> &'static str {
+fn no_differences(
+    report: &Report<ClusterDifference>,
+    args: &DiffArgs,
+    context: &mut Context,
+) -> &'static str {
     if !report.failures.is_empty() {
         "not everything could be compared"
-    } else if hidden_subjects(context).is_empty() {
+    } else if !hidden_subjects(context).is_empty() {
+        "no differences in the parts that could be read"
+    } else if args.topics.is_empty() {
         "no differences"
     } else {
-        "no differences in the parts that could be read"
+        "no differences in these topics and their configs"
     }
 }
 

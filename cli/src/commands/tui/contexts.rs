@@ -88,7 +88,9 @@ impl ConfiguredContexts {
         if name == self.first.settings.cluster {
             return self.check_first().map(|()| self.first.clone());
         }
-        let global = GlobalArgs { context: Some(name.to_owned()), ..self.global.clone() };
+        // Credentials in variables belong to the first cluster.
+        let global =
+            GlobalArgs { context: Some(name.to_owned()), is_second_cluster: true, ..self.global.clone() };
         let config = self.config.reload(&global, &self.environment)?;
         let io = Io::behind_screen();
         let mut context = Context::new(self.program, global, config, self.environment.clone(), io);

@@ -21,6 +21,7 @@ use super::paths::PathBase;
 use super::property_file::{self, Syntax};
 use super::secret_files::SecretFiles;
 use super::{Safety, secrets};
+use super::{Store, overlap};
 use crate::error::CliError;
 use crate::process::environment::Environment;
 
@@ -215,6 +216,36 @@ pub fn place_secrets(
         properties.push((secret.property.clone(), reference));
     }
     Ok(properties)
+}
+
+/// Refuses references to secrets that a context of another cluster has too. Its file was probably replaced by that of this
+/// cluster, so each would get the credentials of the other.
+pub fn refuse_shared_secrets(
+    name: &str,
+    imported: &ImportedContext,
+    properties: &[(String, String)],
+    store: &Store,
+) -> Result<(), CliError> {
+    // A file without brokers may be meant for several clusters.
+    if imported.servers.is_empty() {
+        return Ok(());
+    }
+
+    let is_of_file = |key: &str| imported.secrets.iter().any(|secret| secret.property == key);
+    let references =
+        Vec::from_iter(properties.iter().filter(|(key, _)| is_of_file(key)).map(|(_, value)| value));
+    for (other, entry) in &store.contexts {
+        let is_other_cluster = other != name && !overlap(&entry.bootstrap_servers, &imported.servers);
+        let shared = entry.properties.values().find(|value| references.contains(value));
+        if is_other_cluster && let Some(reference) = shared {
+            let message =
+                format!("context \"{other}\" has other brokers, but reads its secret from {reference} too");
+            return Err(CliError::new(Kind::Config, message)
+                .hint(format!("if you have replaced that file, restore it, because \"{other}\" now sends these credentials"))
+                .hint("give each cluster its own file, or copy the secrets with --secrets-to DIR"));
+        }
+    }
+    Ok(())
 }
 
 /// Returns false for a pipe, and for a path in which `#` would be read as the start of the key.

@@ -117,13 +117,19 @@ fn reaches_fallback(case: &Case, target: &Target, source: Option<Target>) -> boo
 
 fn has_conflicting_options(case: &Case) -> bool {
     let options = &case.options;
-    let Some(name) = options.context else { return false };
-    if options.second_context.is_some_and(|second| second != name) {
+    if options.second_context.is_some_and(|second| options.context.is_some_and(|name| name != second)) {
         return true;
     }
+    let Some(name) = options.context.or(case.variables.kr_context) else { return false };
 
-    let own = find_context(case, name).brokers;
-    options.bootstrap_server.is_none() && property_brokers(options).is_some_and(|given| given.cluster != own)
+    // Only the context of the option overrules the brokers of variables.
+    let of_variables = brokers_of_variables(case).filter(|_| options.context.is_none());
+    let given = property_brokers(options).map(|given| given.cluster).or(of_variables);
+    options.bootstrap_server.is_none() && given.is_some_and(|given| given != find_context(case, name).brokers)
+}
+
+fn brokers_of_variables(case: &Case) -> Option<Cluster> {
+    case.variables.kr_bootstrap_servers.or(case.variables.kr_bootstrap)
 }
 
 /// Returns true if the line names a server that it does not use.
@@ -159,9 +165,14 @@ fn resolve(case: &Case, options: &Options) -> Target {
     let brokers = given_brokers.or(endpoint(own_brokers, Source::Context)).unwrap_or(last_resort);
 
     let own_registry = context.and_then(|context| context.registry);
+    let of_shell =
+        brokers_of_variables(case).or(variables.kr_context.map(|name| find_context(case, name).brokers));
+    let overrules_shell =
+        of_option.zip(of_shell).is_some_and(|(context, of_shell)| context.brokers != of_shell);
+    let registry_of_shell = variables.kr_schema_registry_url.filter(|_| !overrules_shell);
     let registry = endpoint(options.registry, Source::Option("--schema-registry-url"))
         .or(endpoint(of_option.and_then(|context| context.registry), Source::Context))
-        .or(endpoint(variables.kr_schema_registry_url, Source::Variable("KR_SCHEMA_REGISTRY_URL")))
+        .or(endpoint(registry_of_shell, Source::Variable("KR_SCHEMA_REGISTRY_URL")))
         .or(endpoint(own_registry, Source::Context));
 
     let meant = ignored_project_file(case).and_then(|(project, trust)| {
