@@ -19,7 +19,7 @@ use kr_ops::topic::partition_set::PartitionSet;
 use kr_records::filter::{Filter, MissingPaths};
 use kr_records::notice;
 use kr_records::rate::{Rate, RateLimiter, parse_rate};
-use kr_records::schemas::{DecoderOptions, Fields, RecordDecoder, RecordField};
+use kr_records::schemas::{DecoderOptions, Fields, RecordDecoder};
 use kr_wire::ids::{Offset, PartitionId};
 
 use crate::commands::prelude::*;
@@ -339,16 +339,13 @@ async fn test(
 
     let decoded = decoder.decode(&view, fields);
     missing_paths.observe(&view, decoded);
-    let holds = filter.holds(&view, decoded);
-    let decode_failure = RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure());
-    if holds && let Some(why) = decode_failure {
-        return Err(Box::new(Failure::new(
+    filter.decide(&view, decoded).map_err(|error| {
+        Box::new(Failure::new(
             "NOT_DECODED",
             &*record.topic,
-            format!("cannot test --where: {why}"),
-        )));
-    }
-    Ok(holds)
+            format!("cannot test --where: {}", error.reason),
+        ))
+    })
 }
 
 /// Sends the records. After an interrupt, the current round gets a short time to end.

@@ -174,7 +174,7 @@ impl Converter {
         &mut self,
         conversion: &Conversion<'_>,
         record: RecordRef<'r>,
-    ) -> Result<Option<RecordRef<'r>>, kr_registry::Error> {
+    ) -> Result<Option<RecordRef<'r>>, OpsError> {
         if !conversion.range.contains(&record.offset.0) {
             return Ok(None);
         }
@@ -226,15 +226,15 @@ impl Converter {
         has_codec && (is_alone || batch.header.size >= self.purpose.small_bytes(codec != Codec::None))
     }
 
-    /// Returns true if a record matches the filter. Fails if the registry does.
-    pub async fn selects(&mut self, record: &RecordRef<'_>) -> Result<bool, kr_registry::Error> {
+    /// Returns true if a record matches the filter. Fails if that depends on data that cannot be decoded.
+    pub async fn selects(&mut self, record: &RecordRef<'_>) -> Result<bool, OpsError> {
         let Some((filter, decoder)) = &mut self.filter else { return Ok(true) };
         decoder.load_for(record, filter.fields()).await?;
-        // Without the registry, the filter would select every record that has a schema.
         if let Some(error) = decoder.outage() {
-            return Err(error.clone());
+            return Err(error.clone().into());
         }
-        Ok(filter.holds(record, decoder.decode(record, filter.fields())))
+        let decided = filter.decide(record, decoder.decode(record, filter.fields()));
+        decided.map_err(|error| OpsError::failed(error.to_string()).hint(error.hint()))
     }
 }
 

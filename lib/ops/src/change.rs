@@ -646,3 +646,11 @@ impl Change {
         matches!(self, service_steps!())
     }
 }
+
+/// Bit that is set in the producer id of each batch that `kr copy` writes. Brokers assign only far smaller ids.
+pub const COPY_PRODUCER_BIT: u64 = 1 << 62;
+
+/// Returns true if `kr copy` has written the batches of a producer.
+pub(crate) fn is_of_copy(producer: kr_wire::ids::ProducerId) -> bool {
+    producer.0.cast_unsigned() & COPY_PRODUCER_BIT != 0
+}

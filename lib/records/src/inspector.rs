@@ -79,6 +79,10 @@ impl Inspector {
                     let warning = Box::pin(self.advisor.check(&record.topic, field)).await;
                     signs.extend(warning.map(|warning| (index, Sign::Schema(warning))));
                 }
+                while let Some((field, id)) = self.advisor.unchecked_id(record, &input.notes.schemas) {
+                    let warning = Box::pin(self.advisor.check_id(&record.topic, field, id)).await;
+                    signs.extend(warning.map(|warning| (index, Sign::Schema(warning))));
+                }
             }
             signs
         })

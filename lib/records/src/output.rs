@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use crate::console::{Formatter, WrongLength};
 use crate::decode;
-use crate::filter::{Filter, MissingPaths, RecordPath};
+use crate::filter::{Filter, MissingPaths, RecordPath, Undecided};
 use crate::format::write::{RecordWriter, Subject};
 use crate::json::{self, JsonStyle};
 use crate::latest::LatestOffsets;
@@ -126,6 +126,9 @@ pub enum OutputError {
     /// The record does not fit the deserializer.
     #[error(transparent)]
     Deserializer(#[from] WrongLength),
+    /// The record would be skipped for good, although it may match the filter.
+    #[error(transparent)]
+    Filter(#[from] Undecided),
 }
 
 /// Position in a batch, at which [`RecordOutput::append_batch`] continues.
@@ -272,6 +275,8 @@ pub struct RecordOutput {
     pub undecoded: Undecoded,
     /// Offsets to which the output is restricted.
     pub latest: Option<LatestOffsets>,
+    /// True if records that are left out cannot be read again, as in a group that commits.
+    pub skips_for_good: bool,
     limiter: Option<RateLimiter>,
     count: u64,
     /// Number of records in batches that were not selected.
@@ -296,6 +301,7 @@ impl RecordOutput {
             layout,
             selection,
             latest: None,
+            skips_for_good: false,
             limiter,
             count: 0,
             filtered_count: 0,
@@ -427,11 +433,20 @@ impl RecordOutput {
                 }
                 self.append_selected(&record, cursor.marks)?;
             } else {
+                self.check_skip(&record)?;
                 self.filtered_count += 1;
             }
             cursor.next_offset = Some(record.offset + 1);
         }
         Ok(BatchStop::Limit)
+    }
+
+    /// Fails if the record that was tested last would be skipped for good only because it was not decoded.
+    fn check_skip(&self, record: &RecordRef<'_>) -> Result<(), Undecided> {
+        match &self.selection.filter {
+            Some(filter) if self.skips_for_good => filter.decide(record, self.decoder.decoded()).map(drop),
+            _ => Ok(()),
+        }
     }
 
     /// Returns the time that the rate limit delays a record, if it does.

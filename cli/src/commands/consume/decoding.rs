@@ -49,7 +49,7 @@ pub async fn prepare(
     let may_miss_keys = request.key().is_some() && !flags.raw && !request.schemas.decodes(flags);
     if may_miss_keys
         && let Some(registry) = context.optional_registry()
-        && has_key_schema(&registry, topics, context).await
+        && may_have_key_schema(&registry, topics).await
     {
         let options = DecoderOptions {
             registry: Some(registry),
@@ -63,19 +63,13 @@ pub async fn prepare(
     Ok(())
 }
 
-/// Returns true if the registry has a schema for the keys of one of the topics. If it is unavailable, warns and returns
-/// false.
-async fn has_key_schema(registry: &Registry, topics: &[Arc<str>], context: &mut Context) -> bool {
+/// Returns true if the registry has a schema for the keys of one of the topics, or may have one because it is unavailable. The
+/// first key with a schema id then reports the outage.
+async fn may_have_key_schema(registry: &Registry, topics: &[Arc<str>]) -> bool {
     for topic in topics {
-        match registry.has_subject(&RecordField::Key.subject(topic)).await {
-            Ok(true) => return true,
-            Err(error) if error.is_unavailable() => {
-                context.warning(format!(
-                    "--key is compared with the raw bytes of keys, without decoding: {error}"
-                ));
-                return false;
-            }
-            Ok(false) | Err(_) => {}
+        let has_subject = registry.has_subject(&RecordField::Key.subject(topic)).await;
+        if has_subject.unwrap_or_else(|error| error.is_unavailable()) {
+            return true;
         }
     }
     false

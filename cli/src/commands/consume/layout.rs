@@ -177,5 +177,6 @@ pub(super) fn output_error(error: OutputError) -> CliError {
         OutputError::Batch(error) => error.into(),
         OutputError::Json(error) => CliError::json(error),
         OutputError::Deserializer(error) => CliError::failed(error.to_string()),
+        OutputError::Filter(error) => CliError::failed(error.to_string()).hint(error.hint()),
     }
 }

@@ -37,12 +37,9 @@ impl<'a> PartitionSelection<'a> {
         context: &mut Context,
     ) -> Result<Self, CliError> {
         let mut selection = Self { reader, topics, request, keys: BTreeMap::new() };
-        let PartitionScope::OfKey(typed) = reader.partitions else { return Ok(selection) };
+        let PartitionScope::OfKey(partitioner) = reader.partitions else { return Ok(selection) };
 
         for (name, _) in topics {
-            let Some(partitioner) = typed.or(context.config.topic_formats.of(name).partitioner) else {
-                continue;
-            };
             // The bytes of a key with a schema are unknown, and so is its partition.
             if !run.decodes_keys_of(name, context).await? {
                 let key = request.stored_key(std::slice::from_ref(name), context)?.unwrap_or_default();
@@ -110,7 +107,7 @@ impl<'a> PartitionSelection<'a> {
             all => format!("one partition of each of {} topics", all.len()),
         };
         context.note(format!(
-            "--key searches only {subject}, which the partitioner selects; --partitioner random searches all"
+            "--key searches only {subject}, which the partitioner selects; without --partitioner, it searches all"
         ));
     }
 

@@ -61,8 +61,8 @@ pub struct PlainReader {
 pub enum PartitionScope {
     All,
     Listed(Vec<PartitionSet>),
-    /// That of the key by this partitioner, or else by the stored one. All if neither exists.
-    OfKey(Option<Partitioner>),
+    /// That of the key by this partitioner.
+    OfKey(Partitioner),
 }
 
 /// Part of the window that is printed.
@@ -232,8 +232,10 @@ impl ReaderOptions<'_> {
 
         let partitions = if !args.partitions.is_empty() {
             PartitionScope::Listed(args.partitions.clone())
-        } else if args.key.is_some() {
-            PartitionScope::OfKey(args.partitioner.map(Partitioner::from))
+        } else if args.key.is_some()
+            && let Some(partitioner) = args.partitioner
+        {
+            PartitionScope::OfKey(partitioner.into())
         } else {
             PartitionScope::All
         };

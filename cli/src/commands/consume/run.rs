@@ -94,7 +94,8 @@ pub struct Run {
 
 impl Run {
     /// Creates a run that has not read anything.
-    pub fn new(output: RecordOutput, request: &ConsumeRequest) -> Self {
+    pub fn new(mut output: RecordOutput, request: &ConsumeRequest) -> Self {
+        output.skips_for_good = request.reader.commits();
         Self {
             output,
             positions: BTreeMap::new(),

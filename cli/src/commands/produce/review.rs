@@ -188,6 +188,13 @@ fn explain(sign: Sign, origin: &Origin, context: &mut Context) -> Option<Finding
             Finding::mistake(Mistake::MissingSchema, text)
                 .hint("encode JSON with --encode, or add --binary to write the bytes unchanged")
         }
+        Sign::Schema(SchemaWarning::ForeignId(field, subject, id)) => {
+            let text = format!(
+                "its {field} has the schema id {id}, which is no version of subject \"{subject}\", so it may be misread"
+            );
+            Finding::mistake(Mistake::MissingSchema, text)
+                .hint("for records of another registry, use `kr copy`; --binary writes the bytes unchanged")
+        }
         Sign::Schema(SchemaWarning::KeyVersions { subject, versions }) => {
             warn_of_key_versions(&subject, &versions, origin, context);
             return None;

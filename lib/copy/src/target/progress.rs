@@ -62,7 +62,7 @@ impl CopyIdentity {
         let hash = twox_hash::XxHash3_64::oneshot(
             [cluster, &self.source_topic, id, &self.selection].join("\n").as_bytes(),
         );
-        ProducerMark(((hash >> 2 | 1 << 62) >> START_BITS) as i64)
+        ProducerMark(((hash >> 2 | kr_ops::change::COPY_PRODUCER_BIT) >> START_BITS) as i64)
     }
 }
 

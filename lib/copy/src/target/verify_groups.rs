@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{CommittedOffset, GroupDescription, GroupType, TopicPartition};
+use kr_client::admin::{CommittedOffset, GroupDescription, GroupMember, GroupType, TopicPartition};
 use kr_maps::CollectMap;
 use kr_ops::error::OpsError;
 use kr_ops::report::{Failure, successes};
@@ -80,8 +80,8 @@ enum Committer {
 impl DifferingOffset {
     /// Returns true if the group would skip records, and its consumers have not read them in the target.
     fn is_loss(&self, group: Option<&GroupDescription>) -> bool {
-        let has_members = group.is_some_and(|group| !group.members.is_empty());
-        if has_members || !self.mismatch.skips_records() {
+        let mut members = group.iter().flat_map(|group| &group.members);
+        if members.any(|member| may_read(member, &self.target.topic)) || !self.mismatch.skips_records() {
             return false;
         }
         match self.committer {
@@ -133,7 +133,7 @@ impl DifferingOffset {
     fn remedy(&self, group: &str) -> String {
         match self.mismatch {
             Mismatch::OnlyInTarget => "to compare only some groups, name them with --group".to_owned(),
-            Mismatch::Missing { .. } => "copy again".to_owned(),
+            Mismatch::Missing { .. } => "copy again, while it has no members in the target".to_owned(),
             Mismatch::Behind { .. } => "stop its members in the target, and copy again with --yes".to_owned(),
             Mismatch::Ahead { expected, .. } => {
                 let partition = format!("{}:{}", self.target.topic, self.target.partition);
@@ -145,6 +145,13 @@ impl DifferingOffset {
             }
         }
     }
+}
+
+/// Returns false if a member is known to read only other topics.
+fn may_read(member: &GroupMember, topic: &str) -> bool {
+    let is_assigned = member.assignment.iter().flatten().any(|partition| *partition.topic == *topic);
+    let is_subscribed = member.topics.as_ref().is_none_or(|topics| topics.iter().any(|name| name == topic));
+    is_assigned || is_subscribed || member.topic_pattern.is_some()
 }
 
 /// Returns true if consumers have joined a group. Only they give it a protocol.

@@ -16,6 +16,7 @@ use super::originals::{NOT_FOUND, Originals};
 use super::source::Letter;
 use super::tally::Tally;
 use super::{Destination, ResendRequest, Scope};
+use crate::change::is_of_copy;
 use crate::denied;
 use crate::error::Kind;
 use crate::keys::{KeyQuery, KeySource, LetterFacts, TopicKeys, hash_value};
@@ -299,6 +300,10 @@ fn new_record(
         return Err(Box::new(other_record(original)));
     }
 
+    if !has_payload && origin.timestamp_ms.is_none() && letter.batch.producer_id.is_some_and(is_of_copy) {
+        return Err(Box::new(copied_letter(original)));
+    }
+
     tally.originals.entry(Arc::clone(&copy_of_letter.topic)).or_default().insert(origin.topic.to_string());
     let ConsumedRecord { key, value, headers, .. } = original.clone();
     Ok(NewRecord { key, value, headers, ..copy_of_letter })
@@ -322,6 +327,17 @@ fn other_record(ConsumedRecord { topic, partition, offset, .. }: &ConsumedRecord
     );
     Failure::new("OTHER_RECORD", &**topic, message).hint(format!(
         "if it is the right record, send it with `kr resend {topic} --record {partition}:{offset}`; {SKIP_HINT}"
+    ))
+}
+
+/// Returns the failure of a dead letter without a payload that `kr copy` has written.
+fn copied_letter(ConsumedRecord { topic, partition, offset, .. }: &ConsumedRecord) -> Failure {
+    let message = format!(
+        "the dead letter has no payload, and was copied from another cluster, where {partition}:{offset} of \"{topic}\" \
+        may be another record"
+    );
+    Failure::new("OTHER_RECORD", &**topic, message).hint(format!(
+        "find the record, and send it with `kr resend {topic} --record PARTITION:OFFSET`; {SKIP_HINT}"
     ))
 }
 

@@ -89,7 +89,11 @@ fn merge_value(start: &str, edited: &str, newest: &str) -> Result<String, MergeC
         [Ok(start), Ok(edited), Ok(newest)] if start.get() != newest.get() => {
             Ok(indented(&merge_json([start.get(), edited.get(), newest.get()], DraftPart::Value.name(), 0)?))
         }
-        _ => Ok(edited.to_owned()),
+        [Ok(_), Ok(_), Ok(_)] => Ok(edited.to_owned()),
+        // An empty text is a tombstone.
+        _ if start == newest || edited == newest || edited.is_empty() => Ok(edited.to_owned()),
+        // Other text has no fields, so the edit would bring back all that has changed since.
+        _ => Err(MergeConflict { path: DraftPart::Value.name().to_owned() }),
     }
 }
 
@@ -243,7 +247,8 @@ mod tests {
             (r#"{"a":[1],"b":1}"#, r#"{"a":[1,2],"b":1}"#, r#"{"a":[1],"b":2}"#, r#"{"a":[1,2],"b":2}"#),
             (r#"{"a":1}"#, "", r#"{"a":2}"#, ""),
             ("old", "old", "new", "new"),
-            ("old", "edited", "new", "edited"),
+            ("old", "edited", "old", "edited"),
+            ("old", "new", "new", "new"),
         ] {
             let merged = merge_value(start, edited, newest).unwrap();
             assert_eq!(compact(merged.as_bytes()), wanted.as_bytes(), "{merged}");
@@ -258,6 +263,7 @@ mod tests {
             (r#"[{"x":1},{"x":1}]"#, r#"[{"x":1},{"x":2}]"#, r#"[{"x":1}]"#, "value[1]"),
             (r#"{"a":[1,2]}"#, r#"{"a":[5,2]}"#, r#"{"a":[2,1]}"#, "value.a[0]"),
             ("[1,1]", "[7,1]", "[1]", "value[0]"),
+            ("Al;old street;gold", "Al;old street;silver", "Al;new street;gold", "value"),
             ("[1,1]", "[1,9]", "[5,1,1]", "value[1]"),
             ("[1,2,3]", "[2,3,4]", "[1,2,3,4]", "value[0]"),
             (r#"[{"x":1},{"y":1}]"#, r#"[{"y":1},{"x":1}]"#, r#"[{"x":1},{"y":1},{}]"#, "value[0]"),

@@ -1,7 +1,7 @@
 //! Evaluates an expression for records. Cheap conditions are tested first, and JSON is searched only if necessary.
 //!
 //! A condition on a key or value that cannot be decoded is neither true nor false. If the result depends on it, the record is
-//! selected, so that the user sees it.
+//! selected, so that the user sees it. Commands that act on the result stop instead, see [`Filter::decide`].
 
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -23,16 +23,45 @@ use crate::schemas::{DecodedRecord, Fields, Outcome, RecordField};
 #[derive(Clone, Debug)]
 pub struct Filter {
     expr: Expr,
+    /// The condition without the shortcuts of [`prepare`], which assume that data is text.
+    as_written: Expr,
     fields: Fields<bool>,
+    /// Fields of which a part is tested.
+    path_fields: Fields<bool>,
+}
+
+/// Record for which a condition depends on data that was not decoded.
+#[derive(Debug, thiserror::Error)]
+#[error("cannot test --where on record {partition}:{offset} of \"{topic}\": {reason}")]
+pub struct Undecided {
+    topic: String,
+    partition: i32,
+    offset: i64,
+    /// Reason why the data was not decoded.
+    pub reason: String,
+}
+
+impl Undecided {
+    /// Returns advice for the user.
+    pub fn hint(&self) -> String {
+        let Self { partition, offset, .. } = self;
+        format!(
+            "provide its schema, or leave the record out with `!(partition == {partition} && offset == {offset}) && ...`"
+        )
+    }
 }
 
 impl Filter {
     /// Parses an expression. Relative times such as `-1h` refer to `now`.
     pub fn parse(text: &str, now: Timestamp) -> Result<Self, SyntaxError> {
-        let mut expr = parse(text, now)?;
+        let as_written = parse(text, now)?;
+        let mut expr = as_written.clone();
         prepare(&mut expr);
         order(&mut expr);
-        Ok(Self { fields: fields(&expr), expr })
+
+        let path_fields =
+            Fields { key: has_operand(&expr, is_key_path), value: has_operand(&expr, is_value_path) };
+        Ok(Self { fields: fields(&expr), path_fields, expr, as_written })
     }
 
     /// Returns the fields that must be decoded for the test.
@@ -50,9 +79,48 @@ impl Filter {
         Subject { record, decoded }.holds(&self.expr).unwrap_or(true)
     }
 
+    /// Like [`Filter::holds`], for a command that writes or skips records by the result.
+    ///
+    /// # Errors
+    /// Fails if the result depends on data that cannot be decoded, or on a part of binary data without a schema.
+    pub fn decide(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> Result<bool, Undecided> {
+        let is_opaque = |field: RecordField| {
+            self.path_fields[field]
+                && decoded[field].outcome == Outcome::Stored
+                && field.of(record).is_some_and(is_binary)
+        };
+        let opaque = Fields { key: is_opaque(RecordField::Key), value: is_opaque(RecordField::Value) };
+
+        let subject = Subject { record, decoded };
+        let result = if opaque == Fields::default() {
+            subject.holds(&self.expr)
+        } else {
+            let is_unknown = |test: &Expr| {
+                opaque.key && has_operand(test, is_key_path)
+                    || opaque.value && has_operand(test, is_value_path)
+            };
+            subject.holds_without(&self.as_written, &is_unknown)
+        };
+
+        result.ok_or_else(|| {
+            let failure = RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure());
+            let field = if opaque.value { RecordField::Value } else { RecordField::Key };
+            Undecided {
+                topic: record.topic.to_string(),
+                partition: record.partition.0,
+                offset: record.offset.0,
+                reason: failure.map_or_else(
+                    || format!("its {field} is binary, and no schema decodes it"),
+                    str::to_owned,
+                ),
+            }
+        })
+    }
+
     /// Returns true if a record fails because of its key, position or time, whatever its value and headers are.
     pub fn excludes_any_content(&self, record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
-        Subject { record, decoded }.holds_without_content(&self.expr) == Some(false)
+        Subject { record, decoded }.holds_without(&self.expr, &|test| has_operand(test, is_content))
+            == Some(false)
     }
 
     /// Returns true if the condition tests offsets or timestamps.
@@ -91,6 +159,20 @@ fn has_operand(expr: &Expr, test: fn(&Operand) -> bool) -> bool {
         Expr::Compare(left, _, right) => test(left) || test(right),
         Expr::Matches(operand, _) | Expr::Holds(operand) => test(operand),
     }
+}
+
+fn is_key_path(operand: &Operand) -> bool {
+    matches!(operand, Operand::KeyPath(_))
+}
+
+fn is_value_path(operand: &Operand) -> bool {
+    matches!(operand, Operand::ValuePath(_))
+}
+
+/// Returns true for data that is neither JSON nor other text. Only the start of JSON is examined, to save time.
+fn is_binary(data: &[u8]) -> bool {
+    let is_control = |byte: &u8| *byte < b' ' && !byte.is_ascii_whitespace();
+    !data.starts_with(b"{\"") && (data.iter().any(is_control) || str::from_utf8(data).is_err())
 }
 
 fn is_content(operand: &Operand) -> bool {
@@ -229,14 +311,14 @@ impl Subject<'_> {
         }
     }
 
-    /// Like [`Subject::holds`], but the conditions on the value and the headers are unknown.
-    fn holds_without_content(&self, expr: &Expr) -> Option<bool> {
-        let of_part = |part| self.holds_without_content(part);
+    /// Like [`Subject::holds`], but the results of some single tests are unknown.
+    fn holds_without(&self, expr: &Expr, is_unknown: &dyn Fn(&Expr) -> bool) -> Option<bool> {
+        let of_part = |part| self.holds_without(part, is_unknown);
         match expr {
             Expr::All(parts) => first_with(parts.iter().map(of_part), false),
             Expr::Any(parts) => first_with(parts.iter().map(of_part), true),
             Expr::Not(inner) => of_part(inner).map(|holds| !holds),
-            _ if has_operand(expr, is_content) => None,
+            _ if is_unknown(expr) => None,
             _ => self.holds(expr),
         }
     }

@@ -31,7 +31,7 @@ mod record_path;
 mod text;
 mod typed_json;
 
-pub use eval::Filter;
+pub use eval::{Filter, Undecided};
 pub use fields::{Field, FieldFilter, Unit};
 pub use matches::{FilterMatch, MatchPlace};
 pub use missing_paths::MissingPaths;

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use kr_client::NewRecord;
-use kr_registry::{Deleted, Registry};
-use kr_schema::{Frame, FrameError};
+use kr_registry::{Deleted, Registry, Version};
+use kr_schema::{Frame, FrameError, SchemaId};
 
 use super::decoded::{Fields, RecordField};
 use super::encoder::FieldMarks;
@@ -17,6 +17,8 @@ use super::encoder::FieldMarks;
 pub enum SchemaWarning {
     /// A field has no schema id, although this subject exists. Deserializers fail on it.
     NotEncoded(RecordField, String),
+    /// A field has this schema id, which is no version of its subject. It probably comes from another registry.
+    ForeignId(RecordField, String, i32),
     /// The key of a tombstone gets one of several ids. It deletes only records whose key has the same one.
     KeyVersions {
         /// Subject of the keys.
@@ -35,12 +37,14 @@ pub struct SchemaAdvisor {
     /// True if keys are encoded with a version that the user has not chosen.
     has_latest_key_schema: bool,
     checked: Fields<BTreeSet<Arc<str>>>,
+    /// Topics whose first schema id was checked.
+    checked_ids: Fields<BTreeSet<Arc<str>>>,
 }
 
 impl SchemaAdvisor {
     /// Creates an advisor for the fields that have no schema on the command line, and for keys with the latest one.
     pub fn new(registry: Option<Registry>, is_plain: Fields<bool>, has_latest_key_schema: bool) -> Self {
-        Self { registry, is_plain, has_latest_key_schema, checked: Fields::default() }
+        Self { registry, is_plain, has_latest_key_schema, ..Self::default() }
     }
 
     /// Returns a field of a record that needs a [check](SchemaAdvisor::check).
@@ -66,6 +70,31 @@ impl SchemaAdvisor {
         )
     }
 
+    /// Returns a field that is written unchanged with a schema id, if it is the first of its topic.
+    pub fn unchecked_id(&self, record: &NewRecord, marks: &FieldMarks) -> Option<(RecordField, i32)> {
+        self.registry.as_ref()?;
+        [(RecordField::Value, &record.value), (RecordField::Key, &record.key)].into_iter().find_map(
+            |(field, data)| {
+                let SchemaId::Number(id) = Frame::read(data.as_deref()?, None).ok()?.id else { return None };
+                let is_unchanged = self.is_plain[field] && marks[field].is_none();
+                (is_unchanged && !self.checked_ids[field].contains(&record.topic)).then_some((field, id))
+            },
+        )
+    }
+
+    /// Asks the registry if a schema id belongs to the subject of a field. A topic without a subject accepts any id.
+    pub async fn check_id(&mut self, topic: &Arc<str>, field: RecordField, id: i32) -> Option<SchemaWarning> {
+        self.checked_ids[field].insert(Arc::clone(topic));
+        let subject = field.subject(topic);
+        match is_foreign(self.registry.as_ref()?, &subject, id).await {
+            Ok(is_foreign) => is_foreign.then_some(SchemaWarning::ForeignId(field, subject, id)),
+            Err(error) => {
+                self.registry.take_if(|_| error.is_unavailable());
+                None
+            }
+        }
+    }
+
     /// Asks the registry about a field of a topic.
     pub async fn check(&mut self, topic: &Arc<str>, field: RecordField) -> Option<SchemaWarning> {
         let registry = self.registry.as_ref()?;
@@ -87,6 +116,20 @@ impl SchemaAdvisor {
         }
         warning.ok().flatten()
     }
+}
+
+/// Returns true if a subject exists, and none of its versions has this id, not even a soft-deleted one.
+async fn is_foreign(registry: &Registry, subject: &str, id: i32) -> Result<bool, kr_registry::Error> {
+    if !registry.has_subject(subject).await? {
+        return Ok(false);
+    }
+    // Most records have one of the latest versions.
+    for version in registry.versions(subject, Deleted::Included).await?.into_iter().rev() {
+        if registry.version_with(subject, Version::Number(version), Deleted::Included).await?.id == id {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// Returns true if data starts like a frame of any registry, or a header has its id.
