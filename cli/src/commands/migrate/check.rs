@@ -144,6 +144,9 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         }
     }
 
-    let fails = verdict.reaching(threshold).next().is_some();
-    Ok(if fails { Exit::CONDITION } else { exit })
+    if verdict.reaching(threshold).next().is_some() {
+        return Ok(Exit::CONDITION);
+    }
+    let is_incomplete = report::unread_znode(&Vec::from_iter(args.selected()), &verdict).is_some();
+    Ok(if is_incomplete { Exit::FAILED } else { exit })
 }

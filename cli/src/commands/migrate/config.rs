@@ -63,8 +63,14 @@ pub struct ControllerLayoutArgs {
     #[arg(long, value_name = "VOTERS", value_delimiter = ',', add = Names::FreeText)]
     pub(super) voters: Vec<Voter>,
     /// Directory of the controllers' metadata log; {id} is replaced by the node id [default: next to the broker's]
-    #[arg(long, value_name = "DIR", add = Names::Paths)]
+    #[arg(long, value_name = "DIR", value_parser = absolute_directory, add = Names::Paths)]
     controller_dir: Option<String>,
+}
+
+/// Parses a directory of another machine. A relative one would depend on where Kafka is started.
+fn absolute_directory(text: &str) -> Result<String, &'static str> {
+    let has_drive = text.get(1..2) == Some(":");
+    if text.starts_with('/') || has_drive { Ok(text.to_owned()) } else { Err("use an absolute path") }
 }
 
 impl ControllerLayoutArgs {

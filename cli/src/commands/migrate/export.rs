@@ -48,6 +48,15 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
     let dump = Dump { taken_ms: Timestamp::now().as_millisecond(), ..args.source.tree(context).await? };
     match &args.out {
         None => ignore_closed_pipe(dump.write(&mut context.io.stdout).map_err(stdout_error))?,
+        Some(path)
+            if !dump.tree.unreadable().is_empty() && path.metadata().is_ok_and(|file| file.len() > 0) =>
+        {
+            return Err(CliError::failed(format!(
+                "did not replace {}: the new export is incomplete",
+                path.display()
+            ))
+            .hint("authenticate as the brokers do, or choose another file"));
+        }
         Some(path) => {
             write(&dump, path)?;
             context.status(format!("{} written to {}", counted(dump.tree.len(), "node"), path.display()));

@@ -79,7 +79,10 @@ pub async fn run(args: &PlanArgs, context: &mut Context) -> Result<Exit, CliErro
     if !context.wants_answer() {
         route.lines().iter().for_each(|line| context.status(line));
     }
-    Ok(if is_blocked { Exit::CONDITION } else { exit })
+    if is_blocked {
+        return Ok(Exit::CONDITION);
+    }
+    Ok(if verdict.unread.is_empty() { exit } else { Exit::FAILED })
 }
 
 /// Returns the findings that close a gate.
