@@ -75,6 +75,11 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
 /// Takes the resources and their pattern type, and returns them as options of `kr acl`. Only `list` needs no resource.
 fn resource_selection(options: &mut ScriptOptions, action: &str) -> Result<Vec<String>, CliError> {
     let mut selection = resources(options);
+    if (options.has("producer") || options.has("consumer")) && !options.has("operation") {
+        // Kafka's script ignores the resources that the roles do not need.
+        selection.retain(|option| is_of_role(option, options));
+    }
+
     let pattern = options.value("resource-pattern-type")?.map(|name| name.to_lowercase());
     let pattern = pattern.as_deref().unwrap_or("literal");
     // Kafka's script ignores --cluster with any other pattern type.
@@ -102,6 +107,17 @@ fn resource_selection(options: &mut ScriptOptions, action: &str) -> Result<Vec<S
         (_, pattern) => selection.push(format!("--pattern={}", pattern.replace("match", "applies"))),
     }
     Ok(selection)
+}
+
+/// Returns true if `--producer` or `--consumer` needs the resource of an option of `kr acl`.
+fn is_of_role(option: &str, options: &ScriptOptions) -> bool {
+    match option.split('=').next().unwrap_or_default() {
+        "--topic" => true,
+        "--group" => options.has("consumer"),
+        "--transactional-id" => options.has("producer"),
+        "--cluster" => options.has("idempotent"),
+        _ => false,
+    }
 }
 
 /// Prints the ACLs that already existed, and then the new ones.

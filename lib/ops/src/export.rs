@@ -41,7 +41,7 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
     let sections: Vec<Section> = scope.included.keys().copied().collect();
     // These topics are excepted only because their names look like those of internal ones, so they are exported too.
     let lookalikes = lookalikes(client, &scope).await;
-    let is_exported = |object: &Object| scope.may_prune(object) || lookalikes.contains(object);
+    let is_exported = |object: &Object| scope.manages(object) || lookalikes.contains(object);
     let needs_configs = |name: &str| is_exported(&Object::Topic(name.to_owned()));
     let ClusterRead { mut content, mut failures, unsupported, .. } =
         ClusterRead::of(client, &sections, &TopicQuery::All, needs_configs).await;

@@ -83,8 +83,16 @@ fn two_units(whole: u64, unit: char, rest: u64, rest_unit: char) -> String {
 
 /// Reads a span that may be negative. A day is always 24 hours, and a week 7 days.
 pub fn parse_span(text: &str) -> Option<SignedDuration> {
+    if has_thousands_separator(text) {
+        return None;
+    }
     let Ok(span) = text.parse::<Span>() else { return fraction_of_days(text) };
     span.to_duration(SpanRelativeTo::days_are_24_hours()).ok()
+}
+
+/// Returns true for a number such as `1,440`. The parser of spans would read its comma as a decimal point.
+fn has_thousands_separator(text: &str) -> bool {
+    text.split(',').skip(1).any(|rest| rest.bytes().take_while(u8::is_ascii_digit).count() == 3)
 }
 
 /// Reads fractional days such as `1.5d`, which the span parser rejects.
@@ -114,6 +122,7 @@ mod tests {
         ] {
             assert_eq!(parse_duration(text), Ok(Duration::from_secs(seconds)), "{text}");
         }
+        assert!(parse_duration("1,440m").is_err() && parse_duration("1,000h").is_err());
         assert_eq!(parse_duration("500ms"), Ok(Duration::from_millis(500)));
         assert_eq!(parse_with_unit("5s"), Ok(Duration::from_secs(5)));
         assert_eq!(parse_with_unit("5000").unwrap_err(), "`5000` has no unit: use 5000ms or 5000s");

@@ -223,7 +223,7 @@ async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, 
     let wanted = &loaded.manifest;
     let client = context.client_to_change().await?;
     let (cluster, failures) = read_to_compare(&client, wanted, args.prune).await;
-    let given_passwords = passwords::given(&loaded, context);
+    let given_passwords = passwords::given(&loaded, context)?;
     let options = PlanOptions { prune: args.prune, given_passwords: &given_passwords };
     let plan = kr_ops::manifest::plan::plan(wanted, &cluster, options);
     if args.prune && plan.has_undeclared {

@@ -15,7 +15,7 @@ use crate::inputs::files::read_text;
 /// Option of the commands that read cluster files.
 #[derive(Clone, Debug, Default, Args)]
 pub struct EnvFileArgs {
-    /// Read the variables of cluster files from NAME=VALUE lines; the environment takes precedence; may be repeated
+    /// Read the variables of cluster files from NAME=VALUE lines; may be repeated
     #[arg(long = "env-file", value_name = "FILE", add = Names::Paths)]
     env_files: Vec<String>,
 }
@@ -36,7 +36,10 @@ impl EnvFileArgs {
         let overridden: Vec<String> = variables.overridden().map(str::to_owned).collect();
         if !overridden.is_empty() {
             let names = first_few(&overridden, NAMES_MAX);
-            context.warning(format!("the environment overrides {names} from --env-file"));
+            return Err(CliError::usage(format!(
+                "the environment and --env-file have different values for {names}"
+            ))
+            .hint("unset the variable in the shell; to override a value, add a second --env-file"));
         }
         Ok(variables)
     }

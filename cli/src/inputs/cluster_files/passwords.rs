@@ -1,5 +1,7 @@
 //! Resolves the passwords of the users whose credentials a plan sets. Other references are never resolved.
 
+use std::collections::BTreeMap;
+
 use kr_client::options::Secret;
 use kr_ops::change::{Change, Intent, NewCredential, Password};
 use kr_ops::error::Kind;
@@ -20,14 +22,27 @@ fn reference(source: &PasswordSource, user: &str) -> SecretReference {
     declared.unwrap_or_else(|| SecretReference::Variable(password_variable(user)))
 }
 
-/// Returns the users whose password the files give, by a reference or by the user's environment variable.
-pub fn given(loaded: &Loaded, context: &Context) -> Vec<String> {
-    let has_variable = |user: &str| context.environment.var(&password_variable(user)).is_some();
-    let users = loaded.manifest.users.iter().flatten();
-    users
-        .filter(|(name, user)| user.password.is_some() || has_variable(name))
-        .map(|(name, _)| name.clone())
-        .collect()
+/// Returns the users whose password the files give, by a reference or by the user's environment variable. Fails if two users
+/// would read the same variable.
+pub fn given(loaded: &Loaded, context: &Context) -> Result<Vec<String>, CliError> {
+    let mut given = Vec::new();
+    let mut users_by_variable = BTreeMap::new();
+    for (name, user) in loaded.manifest.users.iter().flatten() {
+        if user.password.is_none() {
+            let variable = password_variable(name);
+            if context.environment.var(&variable).is_none() {
+                continue;
+            }
+            if let Some(other) = users_by_variable.insert(variable.clone(), name) {
+                return Err(CliError::usage(format!(
+                    "${variable} would be the password of both \"{other}\" and \"{name}\""
+                ))
+                .hint("give each a reference, such as `password: env:NAME`"));
+            }
+        }
+        given.push(name.clone());
+    }
+    Ok(given)
 }
 
 /// Returns true if resolving the password neither runs a program nor asks, so that a dry run may do it.

@@ -13,7 +13,9 @@ use kr_ops::group::changeable::{ChangeableGroup, find_changeable_groups};
 use kr_ops::group::reset::changes::{self, GroupChange};
 use kr_ops::group::reset::commit;
 use kr_ops::group::reset::offset_change::OffsetChange;
-use kr_ops::group::reset::positions::{FileOffsets, Source, Target, requested_positions, restore_saved};
+use kr_ops::group::reset::positions::{
+    FileOffsets, ResetScope, Source, Target, requested_positions, restore_saved,
+};
 use kr_ops::group::topics::TopicChoice;
 use kr_ops::report::{Failure, Report};
 use kr_text::local_time::parse_time;
@@ -181,8 +183,9 @@ impl Reset {
             return Err(error.hint("use `kr group reset`").into());
         }
 
+        let scope = if self.all_topics { ResetScope::CommittedPartitions } else { ResetScope::Choices };
         let (wanted, mut failures) =
-            requested_positions(client, &self.source, &self.topics, self.all_topics, groups).await?;
+            requested_positions(client, &self.source, &self.topics, scope, groups).await?;
         let (mut planned, more) = changes::plan(client, wanted).await;
         failures.extend(more);
         if !failures.is_empty() {

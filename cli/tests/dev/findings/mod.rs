@@ -16,16 +16,19 @@ const CASES: &str = include_str!("cases.txt");
 const REFUSED: Option<i32> = Some(6);
 
 /// Returns the entries of a scene, each with its mark and its text.
-fn entries(scene: &str) -> impl Iterator<Item = (&'static str, &'static str)> {
+pub(super) fn entries(
+    cases: &'static str,
+    scene: &str,
+) -> impl Iterator<Item = (&'static str, &'static str)> {
     let heading = format!("[{scene}]");
-    let lines = CASES.lines().skip_while(move |line| *line != heading).skip(1);
+    let lines = cases.lines().skip_while(move |line| *line != heading).skip(1);
     let lines = lines
         .take_while(|line| !line.starts_with('['))
         .filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines.map(|line| line.split_once(' ').unwrap())
 }
 
-fn shell(user: &User, line: &str) -> Output {
+pub(super) fn shell(user: &User, line: &str) -> Output {
     let programs = Path::new(env!("CARGO_BIN_EXE_kr")).parent().unwrap();
     let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap_or_default());
 
@@ -85,7 +88,7 @@ fn play(scene: &str) {
     let user = User::new();
     let changes = || shell(&user, "kr journal -o name").stdout;
 
-    for (mark, line) in entries(scene) {
+    for (mark, line) in entries(CASES, scene) {
         if mark == "+" || mark == "ok" {
             let output = shell(&user, line);
             assert!(output.status.success(), "{line}: {output:?}");
@@ -107,12 +110,13 @@ fn play(scene: &str) {
 fn every_kind_of_finding_has_a_case_and_a_healthy_neighbour() {
     let mut covered = BTreeSet::new();
     for scene in ["topics", "groups", "access", "failures", "copies"] {
-        let marks: Vec<&str> = entries(scene).map(|(mark, _)| mark).filter(|mark| *mark != "+").collect();
+        let marks: Vec<&str> =
+            entries(CASES, scene).map(|(mark, _)| mark).filter(|mark| *mark != "+").collect();
         let with_next = marks.iter().zip(&marks[1..]);
         covered
             .extend(with_next.filter(|(mark, next)| **mark != "ok" && **next == "ok").map(|(mark, _)| *mark));
     }
-    for (id, file) in entries("elsewhere") {
+    for (id, file) in entries(CASES, "elsewhere") {
         let tests = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(file)).unwrap();
         assert!(tests.contains(&format!("--unsafe={id}")), "{file} does not test {id}");
         covered.insert(id);

@@ -14,6 +14,8 @@ kr_text::named_enum! {
         UnknownQuota = "unknown-quota",
         /// A new name is legal, but looks like a slip.
         UnlikelyName = "unlikely-name",
+        /// A change of several topics harms one that other data depends on, such as `_schemas`.
+        SystemTopic = "system-topic",
         /// A reset names a group that does not exist.
         UnknownGroup = "unknown-group",
         /// A new committed offset is beyond the log end.
@@ -65,6 +67,7 @@ impl Mistake {
             | Self::PrincipalAsUser
             | Self::UnknownConfig
             | Self::UnlikelyName
+            | Self::SystemTopic
             | Self::UnknownGroup
             | Self::BeyondLogEnd
             | Self::FutureTime

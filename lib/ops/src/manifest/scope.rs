@@ -9,7 +9,7 @@ use kr_kafka::acl::PatternType;
 use kr_kafka::topic_name;
 
 use crate::manifest::model::{ENTITY_KEYS, Object, RESOURCE_KEYS, Section};
-use crate::topic::internal::application_patterns;
+use crate::topic::internal::{application_of, application_patterns};
 
 /// Objects that belong to a file.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -73,8 +73,20 @@ impl Scope {
         self.includes(object) && !any_matches(&self.excepted, object)
     }
 
-    /// Returns true if the object may be deleted.
+    /// Returns true if the object may be deleted. The internal topic of an application needs a selector that asks for it, such
+    /// as its name or `*-changelog`.
     pub fn may_prune(&self, object: &Object) -> bool {
+        let is_internal = |name: &str| application_of(name).is_some();
+        let asks_for_it = |selector: &Selector| {
+            selector.0.get("name").is_some_and(|name| is_internal(name)) && selector.matches(object)
+        };
+        let is_spared = matches!(object, Object::Topic(name) if is_internal(name))
+            && !self.included.get(&Section::Topics).into_iter().flatten().any(asks_for_it);
+        self.manages(object) && !is_spared
+    }
+
+    /// Returns true if the object is in the scope, and belongs neither to Kafka nor to an operator.
+    pub(crate) fn manages(&self, object: &Object) -> bool {
         !matches!(object, Object::Topic(name) if topic_name::system_owner(name).is_some())
             && self.contains(object)
             && !any_matches(&self.unmanaged, object)
@@ -169,6 +181,17 @@ mod tests {
         let selects = |field, pattern| Selector::default().with(field, pattern).matches(&acl);
         assert!(selects("topic", "orders*") && selects("topic", "ord*") && selects("principal", "a"));
         assert!(!selects("topic", "orders") && !selects("topic", "orders.*") && !selects("group", "*"));
+    }
+
+    #[test]
+    fn state_of_an_application_is_pruned_only_if_the_scope_asks_for_it() {
+        let prunes = |pattern: &str, topic: &str| {
+            let included = [(Section::Topics, vec![Selector::of(Section::Topics, pattern)])].into();
+            Scope { included, ..Scope::default() }.may_prune(&Object::Topic(topic.to_owned()))
+        };
+        let state = "billing.app-store-changelog";
+        assert!(prunes("billing.*", "billing.in") && prunes("*-changelog", state) && prunes(state, state));
+        assert!(!prunes("billing.*", state) && !prunes("*", state) && !prunes("shop-*-changelog", state));
     }
 
     #[test]

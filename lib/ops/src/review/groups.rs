@@ -40,8 +40,12 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
         let skipped = skips.map(|count| count.max(0)).fold(0, i64::saturating_add);
         if !edits.iter().any(|(_, edit)| edit.redelivers) {
             let bound = if skipped > 0 { "up to " } else { "" };
+            let uncounted = match edits.iter().filter(|(_, edit)| edit.before.is_none()).count() {
+                0 => String::new(),
+                count => format!(", not counting {} without a committed offset", counted(count, "partition")),
+            };
             effects.push(format!(
-                "in total, reads {} again and skips {bound}{skipped}",
+                "in total, reads {} again and skips {bound}{skipped}{uncounted}",
                 counted(read_again, "record")
             ));
         } else if skipped > 0 {

@@ -6,7 +6,7 @@ use kr_client::admin::{CreatedTopic, NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
-use kr_kafka::topic_name::system_owner;
+use kr_kafka::topic_name::{is_internal, system_owner};
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::first_few;
@@ -16,7 +16,7 @@ use super::state::State;
 use super::verdict::{Review, Risk, Step};
 use super::{limits, predict};
 use crate::change::{PartitionIncrease, Trim};
-use crate::finding::{Finding, Loss};
+use crate::finding::{Finding, Loss, Mistake};
 use crate::manifest::config_value::show_value;
 use crate::target::Target;
 use crate::topic::internal::application_of;
@@ -99,8 +99,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
             ReviewRow::new(Sign::Change, Subject::topic(name), format!("partitions {before} -> {after}"));
         step.rows.push(row.with_target(Target::Topic(name.clone())));
 
-        let is_internal = predict::topic(&state.facts, name).is_some_and(|topic| topic.is_internal);
-        if is_internal {
+        if predict::topic(&state.facts, name).is_some_and(|topic| topic.is_internal) {
             step.risk = Risk::Lossy;
             consequences
                 .push(Finding::consequence(Loss::ApplicationState, format!("{name}: {COORDINATORS_MOVE}")));
@@ -120,6 +119,8 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
         ))]);
     }
     review.report(consequences);
+    let names = BTreeSet::from_iter(step.targets.iter().map(String::as_str));
+    review.report(swept_along(&names, &names));
     review.report(state.readers.iter().map(|reader| {
         Finding::note(format!(
             "group \"{}\" skips the first records of the new partitions if its auto.offset.reset is latest",
@@ -172,6 +173,7 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     review.report(state.hides_readers.then(|| Finding::consequence(Loss::Unchecked, unknown)));
     review.report(state.readers.iter().filter_map(unread_records));
     let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
+    review.report(swept_along(&topics, &topics));
     review.report(topics.into_iter().filter_map(lost_state));
 
     let row = |Trim { partition, start, end, new_start, .. }: &Trim| {
@@ -198,8 +200,8 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
 pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Review) -> Step {
     let action = format!("delete {}", counted(topics.len(), "topic"));
     let mut step = Step::new(action, Operation::TOPIC_DELETE, Risk::Lossy);
-    let deleted: BTreeSet<&String> = topics.iter().map(|(topic, _)| &topic.name).collect();
-    state.facts.topics.retain(|topic| !deleted.contains(&topic.name));
+    let deleted: BTreeSet<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
+    state.facts.topics.retain(|topic| !deleted.contains(topic.name.as_str()));
 
     // The warning of a single loss has its records and clients. Several losses get a total, and these facts in their rows.
     let mut losses: Vec<Finding> = topics.iter().filter_map(|(topic, usage)| loss(topic, usage)).collect();
@@ -227,6 +229,7 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
         review.report([Finding::consequence(Loss::Unchecked, text).unsaved()]);
     }
 
+    review.report(swept_along(&deleted, &deleted));
     review.report(topics.iter().filter_map(|(topic, _)| lost_state(&topic.name)));
     review.report(topics.iter().filter_map(|(topic, _)| lost_definition(&topic.name, state)));
 
@@ -242,6 +245,24 @@ pub(super) fn lost_state(topic: &str) -> Option<Finding> {
     let text =
         format!("\"{topic}\" has the name of an internal topic of {owner}, which would lose its state");
     Some(Finding::consequence(Loss::ApplicationState, text))
+}
+
+/// Returns a mistake for each `harmed` topic that other data depends on, if ordinary topics are `selected` too. A pattern or a
+/// pipe has then included it by accident. Kafka's internal topics are selected only with `--include-internal`.
+pub(super) fn swept_along(harmed: &BTreeSet<&str>, selected: &BTreeSet<&str>) -> Vec<Finding> {
+    if selected.iter().all(|topic| system_owner(topic).is_some()) {
+        return Vec::new();
+    }
+
+    let mistake = |topic: &&str| {
+        let owner = system_owner(topic).filter(|_| !is_internal(topic))?;
+        let text = format!("the selected topics include \"{topic}\", in which {owner} keeps its data");
+        Some(
+            Finding::mistake(Mistake::SystemTopic, text)
+                .hint("leave it out, or change it with a command of its own"),
+        )
+    };
+    harmed.iter().filter_map(mistake).collect()
 }
 
 fn lost_definition(topic: &str, state: &State) -> Option<Finding> {

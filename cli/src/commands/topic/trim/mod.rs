@@ -31,6 +31,9 @@ Examples:
   kr topic trim orders --to end --yes
   kr topic trim --file offsets.json --yes";
 
+/// Code of the failure of a partition that ends before its position.
+const OUT_OF_RANGE: &str = "OFFSET_OUT_OF_RANGE";
+
 /// Arguments of `kr topic trim`.
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
@@ -106,6 +109,9 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     // Later requests may update the metadata, also from a broker of another cluster.
     let topic_ids = client.view().topics().map(|topic| (topic.name.clone(), topic.id)).collect_map();
     report.items = preview(&client, &targets, &mut report.failures).await;
+    if args.to.is_some() {
+        refuse_foreign_offset(&report)?;
+    }
     refuse_compacted(&client, &mut report).await;
     let trim = |row: &TrimRow| Trim {
         partition: row.topic_partition(),
@@ -244,7 +250,7 @@ async fn preview(
         if to > *end {
             let message =
                 format!("cannot delete records of {topic_partition} before {}: it ends at {}", to.0, end.0);
-            failures.push(Failure::new("OFFSET_OUT_OF_RANGE", topic_partition.to_string(), message));
+            failures.push(Failure::new(OUT_OF_RANGE, topic_partition.to_string(), message));
             continue;
         }
 
@@ -259,6 +265,18 @@ async fn preview(
         });
     }
     rows
+}
+
+/// Refuses to trim some partitions to an offset that others have not reached. It is probably meant for only one of them.
+fn refuse_foreign_offset(report: &Report<TrimRow>) -> Result<(), CliError> {
+    let beyond_end = report.failures.iter().find(|failure| failure.name == OUT_OF_RANGE);
+    match beyond_end {
+        Some(failure) if report.items.iter().any(|row| !row.is_idle()) => {
+            Err(CliError::failed(format!("{}; no partition was trimmed", failure.message))
+                .hint("each partition has its own offsets, so select it with -p"))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// Returns the topics that lose records, each once.

@@ -70,11 +70,11 @@ pub async fn offsets_of(
 
 /// Replaces positions such as `latest` by the offsets that a review has shown, and omits the partitions that it has not.
 pub fn pin_positions(wanted: &mut BTreeMap<String, RequestedPositions>, shown: &ShownReview) {
-    for (group, RequestedPositions { positions, offsets, .. }) in wanted {
+    for (group, RequestedPositions { positions, .. }) in wanted {
         positions.retain(|partition, position| {
             let Some(offset) = shown.offset(group, partition) else { return false };
             // Only `current` keeps a committed offset that is outside the log.
-            if *position != RequestedPosition::Current || !offsets.contains_key(partition) {
+            if *position != RequestedPosition::Current {
                 *position = RequestedPosition::Exactly(offset.0);
             }
             true

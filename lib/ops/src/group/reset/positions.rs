@@ -129,18 +129,29 @@ pub async fn offsets_of_other(client: &Client, other: &str) -> Result<OtherGroup
     Ok(OtherGroup { group_type, offsets })
 }
 
-/// Combines the requested positions with the committed offsets of each group. `all_topics` selects the
-/// partitions in which a group has offsets, instead of the choices.
+/// Partitions of a group that get a position.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ResetScope {
+    /// Those of the chosen topics.
+    Choices,
+    /// Those in which it has offsets, as in Kafka's script.
+    CommittedPartitions,
+    /// All partitions of the topics in which it has offsets, if the position means the same in each.
+    CommittedTopics,
+}
+
+/// Combines the requested positions with the committed offsets of each group.
 pub async fn requested_positions(
     client: &Client,
     source: &Source,
     choices: &[TopicChoice],
-    all_topics: bool,
+    scope: ResetScope,
     groups: BTreeMap<String, ChangeableGroup>,
 ) -> Result<(BTreeMap<String, RequestedPositions>, Vec<Failure>), OpsError> {
     let ((mut offsets, mut failures), resolved) =
         tokio::join!(changes::offsets_of(client, &groups), topics::resolve(client, choices));
     let (chosen_partitions, missing_partitions) = resolved?;
+    let all_topics = scope != ResetScope::Choices;
     let mut has_all_choices = missing_partitions.is_empty();
     failures.extend(missing_partitions);
 
@@ -151,6 +162,12 @@ pub async fn requested_positions(
         let mut partitions = chosen_partitions;
         if all_topics {
             own_partitions = all_partitions(client, target, &groups, &offsets, &mut failures).await;
+            if scope == ResetScope::CommittedTopics
+                && !target.is_relative()
+                && !matches!(target, Target::Offset(_))
+            {
+                add_other_partitions(client, &mut own_partitions).await?;
+            }
             offsets.retain(|group, _| own_partitions.contains_key(group));
             partitions.extend(own_partitions.values().flatten().cloned());
         }
@@ -216,6 +233,33 @@ async fn all_partitions(
         }
     }
     all
+}
+
+/// Adds the partitions without a committed offset to each group that has offsets in their topic.
+async fn add_other_partitions(
+    client: &Client,
+    by_group: &mut BTreeMap<String, Vec<TopicPartition>>,
+) -> Result<(), OpsError> {
+    let names: BTreeSet<String> =
+        by_group.values().flatten().map(|partition| partition.topic.to_string()).collect();
+    let described = client.describe_topics(&Vec::from_iter(names.iter().map(String::as_str))).await?;
+    // The partitions of a topic that cannot be read fail when their logs are looked up.
+    let topics = described.into_iter().filter_map(|(name, topic)| Some((name, topic.ok()?))).collect_map();
+
+    for partitions in by_group.values_mut() {
+        let mut all = BTreeSet::from_iter(partitions.iter().cloned());
+        let own_topics = BTreeSet::from_iter(partitions.iter().map(|partition| &*partition.topic));
+        for topic in own_topics.into_iter().filter_map(|name| topics.get(name)) {
+            all.extend(
+                topic
+                    .partitions
+                    .iter()
+                    .map(|partition| TopicPartition::new(topic.name.as_str(), partition.id)),
+            );
+        }
+        *partitions = all.into_iter().collect();
+    }
+    Ok(())
 }
 
 /// Returns the offsets of a group in a file. Offsets without a group apply to every group.

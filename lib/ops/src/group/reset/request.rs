@@ -14,7 +14,7 @@ use kr_text::list::first_few;
 use kr_text::shell::option;
 
 use super::changes::{self, GroupChange, RequestedPositions};
-use super::positions::{self, FileOffsets, GROUPS_NAMED, Source, Target};
+use super::positions::{self, FileOffsets, GROUPS_NAMED, ResetScope, Source, Target};
 use super::readers::TopicReaders;
 use super::{findings, unknown_groups, whole};
 use crate::error::OpsError;
@@ -108,9 +108,16 @@ impl ResetRequest<'_> {
         };
         inherit_types(&mut groups, source, &self.saved_types);
 
+        let scope = if self.all_topics { ResetScope::CommittedTopics } else { ResetScope::Choices };
         let (mut wanted, failures) =
-            positions::requested_positions(client, source, self.topics, self.all_topics, groups).await?;
+            positions::requested_positions(client, source, self.topics, scope, groups).await?;
         planned.failures.extend(failures);
+        if *self.target == Target::Current {
+            // Kafka's script would move the other partitions to their end.
+            for RequestedPositions { positions, offsets, .. } in wanted.values_mut() {
+                positions.retain(|partition, _| offsets.contains_key(partition));
+            }
+        }
         if let Some(readers) = &readers {
             self.limit_to_readers(readers, &common_topics, &mut wanted, &mut planned, observer);
         }
