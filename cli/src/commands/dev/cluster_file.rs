@@ -67,14 +67,16 @@ impl FileArgs {
             return Ok(None);
         }
 
-        let loaded = if files.is_empty() {
+        let mut loaded = if files.is_empty() {
             Loaded::default()
         } else {
             load_to_copy(&files, &self.variables, context)?
         };
         test_data::check_files(&loaded)?;
+        test_data::keep_old_records(&mut loaded.manifest, is_new);
+
         let mut passwords = Passwords::new();
-        for name in passwords::given(&loaded, context) {
+        for name in passwords::given(&loaded, context)? {
             match passwords::resolve(&PasswordSource::of(&loaded, &name), &name, context) {
                 Ok(password) => drop(passwords.insert(name, password)),
                 Err(error) => context.note(format!("{}; `kr dev` generates one", error.message)),

@@ -16,6 +16,9 @@ declare!("dev env", selects: DevCluster, needs: []);
 /// Variable with options for the JVM of Kafka's tools.
 const JAVA_OPTIONS: &str = "KAFKA_OPTS";
 
+/// Variable that only a secured cluster sets.
+const OF_SECURED_CLUSTER: &str = "KR_LIBRDKAFKA_CONFIG";
+
 /// Arguments of `kr dev env`.
 #[derive(Debug, Args)]
 pub struct EnvArgs {
@@ -112,8 +115,22 @@ pub(super) fn variables(
         None => {}
     }
 
-    let cancelled = cancelled_variables(state, context).map(|name| (name, String::new()));
+    let leftovers = variables_of_earlier_cluster(context).into_iter().map(str::to_owned);
+    let cancelled = cancelled_variables(state, context).chain(leftovers).map(|name| (name, String::new()));
     Ok(cancelled.chain(variables.into_iter().map(|(name, value)| (name.to_owned(), value))).collect_map())
+}
+
+/// Returns the optional variables that the shell has from an earlier `kr dev env`. With them, a client such as kcat would reach
+/// that cluster.
+pub(super) fn variables_of_earlier_cluster(context: &Context) -> Vec<&'static str> {
+    let is_set = |name: &&str| context.environment.var(name).is_some();
+    let mut names = vec!["KR_ADVERTISED_SERVERS", "KR_ADVERTISED_SCHEMA_REGISTRY_URL"];
+    // Without this proof, the others are the user's own.
+    if is_set(&OF_SECURED_CLUSTER) {
+        names.extend(Login::VARIABLES);
+    }
+    names.retain(is_set);
+    names
 }
 
 /// Returns the variables of the shell with which `kr` would reach the services of another cluster.

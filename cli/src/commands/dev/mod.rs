@@ -283,6 +283,12 @@ impl DevCommand {
 /// Starts a cluster from a metadata snapshot, as `kr dev up` does.
 pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Result<Exit, CliError> {
     context.ui.dev_cluster.get_or_init(|| seeded.name.clone());
+    let existing = crate::context::dev_clusters::cluster_directory(context, &seeded.name)?.state();
+    if matches!(existing, Ok(Some(state)) if !state.is_copy) {
+        return Err(CliError::usage(format!("cluster \"{}\" exists, and is no rehearsal", seeded.name))
+            .hint("choose another --name"));
+    }
+
     let args = up::UpArgs {
         name: NameArgs { name: Some(seeded.name) },
         shape: ShapeArgs::default(),

@@ -18,7 +18,7 @@ use tokio::process::{Child, Command};
 use super::chaos::{self, ChaosArgs, ChaosRun};
 use super::cluster_file::{ClusterFiles, FileArgs};
 use super::clusters::ready_timeout;
-use super::env::variables;
+use super::env::{variables, variables_of_earlier_cluster};
 use super::foreground::DIRECTORY_DELETED;
 use super::launch::{start_for_tests, wait_until_ready};
 use super::restart;
@@ -112,6 +112,9 @@ async fn with_cluster(
     let (program, arguments) =
         args.command.split_first().ok_or_else(|| CliError::usage("specify a command"))?;
     let variables = variables(cluster.cluster_dir(), &cluster.state(), args.user.as_deref(), context)?;
+    let mut leftovers = variables_of_earlier_cluster(context);
+    leftovers.retain(|name| variables[*name].is_empty());
+
     let mut chaos = args.chaos.start(cluster, context).await;
     let mut command = Command::from(user_command(program));
     command
@@ -120,6 +123,10 @@ async fn with_cluster(
         .envs(context.environment.variables())
         .envs(variables)
         .kill_on_drop(true);
+    // Clients such as kcat fail if their variable is empty.
+    for name in leftovers {
+        command.env_remove(name);
+    }
 
     let mut tree = processes_of_run(&cluster.state());
     let exit = loop {

@@ -258,6 +258,7 @@ async fn restore(
     // Without a name, the user may mean the cluster from which the snapshot was saved.
     let naming = args.name.naming(context)?.with_candidates([snapshot.state.name.clone()]);
     DeletionProof::from_naming(cluster_dir, &naming).map_err(up_error)?;
+    let security = snapshot.state.secure;
     drop(snapshot);
 
     let running = match cluster_dir.state() {
@@ -277,8 +278,11 @@ async fn restore(
     if let Some(state) = running {
         remote(cluster_dir, context).down().await.map_err(remote_error)?;
         wait_until_gone(cluster_dir, &name).await?;
-        shape.listen = state.listen;
-        shape.advertise = state.advertise;
+        // Other machines must not reach a cluster that loses its authentication.
+        if state.secure.is_none() || state.secure == security {
+            shape.listen = state.listen;
+            shape.advertise = state.advertise;
+        }
     }
     let name = NameArgs { name: Some(name) };
     up::run(UpArgs { name, shape, fresh: exists, detach: true, ..UpArgs::default() }, context).await

@@ -38,6 +38,24 @@ pub struct Login {
 }
 
 impl Login {
+    /// Names of all variables that [`Login::variables`] can return.
+    pub const VARIABLES: [&str; 14] = [
+        "KR_JAVA_CONFIG",
+        "KR_LIBRDKAFKA_CONFIG",
+        "KCAT_CONFIG",
+        "KAFKA_SECURITY_PROTOCOL",
+        "KAFKA_SSL_CA_LOCATION",
+        "KAFKA_SSL_CERTIFICATE_LOCATION",
+        "KAFKA_SSL_KEY_LOCATION",
+        "KAFKA_SASL_MECHANISM",
+        "KAFKA_SASL_USERNAME",
+        "KAFKA_SASL_PASSWORD",
+        "KAFKA_SASL_OAUTHBEARER_TOKEN_ENDPOINT_URL",
+        "KAFKA_SASL_OAUTHBEARER_CLIENT_ID",
+        "KAFKA_SASL_OAUTHBEARER_CLIENT_SECRET",
+        "SCHEMA_REGISTRY_BASIC_AUTH_USER_INFO",
+    ];
+
     /// Reads the login of a user. Returns `None` if the cluster is open.
     ///
     /// # Errors
