@@ -58,6 +58,7 @@ mod review_layout;
 mod round_trips;
 mod run;
 mod running;
+mod safe_defaults;
 mod saved_plans;
 mod schema_registry;
 mod screen;

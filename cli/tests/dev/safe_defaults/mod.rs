@@ -1,0 +1,42 @@
+//! Runs ordinary lines that could lose data or reach the wrong cluster, as a script would. `cases.txt` has the lines.
+
+use super::User;
+use super::findings::{entries, shell};
+
+const CASES: &str = include_str!("cases.txt");
+
+fn play(scene: &str) {
+    let user = User::new();
+    let lines = Vec::from_iter(entries(CASES, scene));
+    assert!(!lines.is_empty(), "there is no scene {scene}");
+
+    for (code, line) in lines {
+        let output = shell(&user, line);
+        assert_eq!(output.status.code(), Some(code.parse().unwrap()), "{line}: {output:?}");
+    }
+}
+
+#[test]
+fn settings_of_one_cluster_never_reach_another() {
+    play("contexts");
+}
+
+#[test]
+fn changes_reach_only_what_the_line_means() {
+    play("topics");
+}
+
+#[test]
+fn records_are_not_skipped_or_misread() {
+    play("records");
+}
+
+#[test]
+fn dev_clusters_keep_their_data_and_their_clients() {
+    play("dev");
+}
+
+#[test]
+fn unread_znodes_neither_pass_nor_replace_a_backup() {
+    play("migration");
+}
