@@ -25,8 +25,7 @@ impl Config {
         }
 
         if self.overrules_cluster_of_shell(global, environment) {
-            self.properties
-                .retain(|property| !is_of_shell(property) || Service::of_property(&property.key).is_none());
+            self.drop_services_of_shell();
         }
 
         if global.is_second_cluster
@@ -50,12 +49,28 @@ impl Config {
         }
     }
 
-    /// Returns true if the command line names a context, and the variables another cluster. Their services belong to that one.
+    /// Returns true if the command line and the variables name different clusters.
     fn overrules_cluster_of_shell(&self, global: &GlobalArgs, environment: &Environment) -> bool {
         let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name)).map(split);
+        if self.context.is_none() {
+            return of_brokers.is_some_and(|servers| !overlap(&servers, &self.bootstrap.value));
+        }
+
         let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
         let of_shell = of_brokers.or_else(|| context.map(|entry| entry.bootstrap_servers.clone()));
         global.context.is_some() && of_shell.is_some_and(|servers| !self.has_context_with(&servers))
+    }
+
+    /// Removes the services whose URL comes from a variable, with their other variables.
+    fn drop_services_of_shell(&mut self) {
+        for service in Service::ALL {
+            let source = self.service_url(service).map(|url| &url.source);
+            if matches!(source, Some(ValueSource::Variable(name)) if name != dev_login::VARIABLE) {
+                self.properties.retain(|property| {
+                    !is_of_shell(property) || Service::of_property(&property.key) != Some(service)
+                });
+            }
+        }
     }
 
     /// Returns true if the context that applies has one of these brokers.

@@ -14,7 +14,7 @@ pub const INTERNAL: [&str; 3] = [CONSUMER_OFFSETS, TRANSACTION_STATE, SHARE_GROU
 /// internal.
 pub const REMOTE_LOG_METADATA: &str = "__remote_log_metadata";
 /// Topic in which a schema registry stores its schemas by default.
-const SCHEMAS: &str = "_schemas";
+pub const SCHEMAS: &str = "_schemas";
 /// Maximum length, so that the names of partition directories have at most 255 bytes.
 pub const MAX_LENGTH: usize = 249;
 

@@ -20,7 +20,7 @@ use crate::format::write::{RecordWriter, Subject};
 use crate::json::{self, JsonStyle};
 use crate::latest::LatestOffsets;
 use crate::rate::RateLimiter;
-use crate::schemas::{DecodedRecord, Fields, MissingSchema, RecordDecoder, RecordField};
+use crate::schemas::{DecodedRecord, Fields, MissingSchema, RecordDecoder, RecordField, has_undecoded_key};
 
 /// Buffer size at which the caller must write the text.
 const BUFFER_BYTES: usize = 64 * 1024;
@@ -443,10 +443,21 @@ impl RecordOutput {
 
     /// Fails if the record that was tested last would be skipped for good only because it was not decoded.
     fn check_skip(&self, record: &RecordRef<'_>) -> Result<(), Undecided> {
-        match &self.selection.filter {
-            Some(filter) if self.skips_for_good => filter.decide(record, self.decoder.decoded()).map(drop),
-            _ => Ok(()),
+        if !self.skips_for_good {
+            return Ok(());
         }
+
+        let decoded = self.decoder.decoded();
+        let RecordSelection { key, filter, .. } = &self.selection;
+        let has_other_key = key.as_ref().is_some_and(|key| !key.matches(record, decoded));
+        if has_other_key && !has_undecoded_key(record, decoded) {
+            return Ok(());
+        }
+        let passes_filter = filter.as_ref().map_or(Ok(true), |filter| filter.decide(record, decoded))?;
+        if has_other_key && passes_filter {
+            return Err(Undecided::new(record, decoded, RecordField::Key));
+        }
+        Ok(())
     }
 
     /// Returns the time that the rate limit delays a record, if it does.

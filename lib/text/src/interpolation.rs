@@ -7,7 +7,7 @@
 //! - `${NAME}` must not be empty, because CI systems pass an undefined variable as an empty one. `${NAME:-}` may be.
 
 use std::cell::RefCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::env_file::{References, Syntax, Variables, at_line, line_number, statements};
 
@@ -22,6 +22,8 @@ pub struct Interpolated {
     pub empty: Option<String>,
     /// True if the text had a reference.
     pub has_references: bool,
+    /// Variables that it uses, and that have different values in the environment and in an env file.
+    pub conflicts: BTreeSet<String>,
 }
 
 /// Reason why a variable cannot be used. It never contains a part of a value, which may be a secret.
@@ -41,6 +43,8 @@ pub struct Interpolator {
     environment: Variables,
     from_files: BTreeMap<String, Interpolated>,
     references: References,
+    /// Conflicts of all values that were interpolated.
+    conflicts: RefCell<BTreeSet<String>>,
 }
 
 impl Interpolator {
@@ -69,11 +73,9 @@ impl Interpolator {
         Ok(())
     }
 
-    /// Returns the variables that an env file sets, and that have another value in the environment.
-    pub fn overridden(&self) -> impl Iterator<Item = &str> {
-        let differs = |name: &str, text: &str| self.environment.get(name).is_some_and(|own| own != text);
-        let overridden = self.from_files.iter().filter(move |(name, value)| differs(name, &value.text));
-        overridden.map(|(name, _)| name.as_str())
+    /// Returns the variables that were used, although the environment and an env file have different values for them.
+    pub fn conflicts(&self) -> BTreeSet<String> {
+        self.conflicts.borrow().clone()
     }
 
     /// Returns true if an env file sets a variable, and the environment does not.
@@ -86,7 +88,9 @@ impl Interpolator {
     /// # Errors
     /// The references exceed a limit.
     pub fn interpolate(&self, template: &str) -> Result<Interpolated, String> {
-        self.replace(template, Syntax::BracesOnly)
+        let value = self.replace(template, Syntax::BracesOnly)?;
+        self.conflicts.borrow_mut().extend(value.conflicts.iter().cloned());
+        Ok(value)
     }
 
     fn replace(&self, template: &str, syntax: Syntax) -> Result<Interpolated, String> {
@@ -104,10 +108,14 @@ impl Interpolator {
     fn look_up(&self, name: &str, user: &mut Interpolated) -> Option<String> {
         user.has_references = true;
         if let Some(value) = self.environment.get(name) {
+            if self.from_files.get(name).is_some_and(|of_file| of_file.text != *value) {
+                user.conflicts.insert(name.to_owned());
+            }
             return Some(value.clone());
         }
 
         let value = self.from_files.get(name)?;
+        user.conflicts.extend(value.conflicts.iter().cloned());
         if user.missing.is_none() {
             user.missing.clone_from(&value.missing);
         }
@@ -167,8 +175,11 @@ mod tests {
     #[test]
     fn environment_precedes_the_last_env_file() {
         let interpolator = with_files(&["A=1\nB=1\nSHELL=f", "A=2\nC=$A$B$SHELL"]);
-        assert_eq!(interpolator.interpolate("${A} ${B} ${C} ${SHELL}").unwrap().text, "2 1 21s s");
-        assert!(interpolator.overridden().eq(["SHELL"]));
+        assert_eq!(interpolator.interpolate("${A} ${B}").unwrap().text, "2 1");
+        assert!(interpolator.conflicts().is_empty(), "SHELL was not used");
+
+        assert_eq!(interpolator.interpolate("${C}").unwrap().text, "21s");
+        assert_eq!(interpolator.conflicts(), ["SHELL".to_owned()].into());
     }
 
     #[test]

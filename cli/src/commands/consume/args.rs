@@ -107,7 +107,7 @@ pub struct ConsumeArgs {
     /// Only print records with this key
     #[arg(long, value_name = "KEY", allow_negative_numbers = true, add = Names::FreeText)]
     pub(in crate::commands) key: Option<String>,
-    /// Only search the partition that this partitioner selects for --key [default: the context's, or else all partitions]
+    /// Only search the partition that this partitioner selects for --key [default: all partitions]
     #[arg(long, value_enum, value_name = "NAME", requires = "key", help_heading = READING)]
     pub(in crate::commands) partitioner: Option<PartitionerArg>,
     /// Format of a record; --help lists its tokens

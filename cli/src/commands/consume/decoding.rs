@@ -1,7 +1,7 @@
 //! Decides if `kr consume` decodes records with their schemas, and reports those that it could not decode.
 //!
 //! Scripts get the stored bytes unless they ask for decoding. At a terminal, a configured registry or a stored format is
-//! enough. With a stored format, or a field in `--where`, records are always selected by their decoded data.
+//! enough. With a stored format, a commit, or a field in `--where`, records are always selected by their decoded data.
 
 use std::sync::Arc;
 
@@ -37,7 +37,10 @@ pub async fn prepare(
         follows: request.follows,
     };
     let has_format = topics.iter().any(|topic| request.schemas.format_of(topic, context).describes_data());
-    let tests_decoded_data = output.tests_paths() || (has_format && output.tests_data());
+    // A commit would skip the records for good whose stored bytes do not match.
+    let commits_by_filter = request.reader.commits() && output.selection().filter.is_some();
+    let tests_decoded_data =
+        output.tests_paths() || ((has_format || commits_by_filter) && output.tests_data());
     if tests_decoded_data && !flags.raw && !request.schemas.decodes(flags) {
         let decoder =
             request.schemas.decoder(DecodeFlags { is_implied: true, ..flags }, topics, context).await?;

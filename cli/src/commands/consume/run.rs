@@ -17,7 +17,7 @@ use kr_wire::ids::Offset;
 use tokio::time::Instant;
 
 use super::ignored_start::RequestedStart;
-use super::layout::output_error;
+use super::layout::{Decoding, output_error};
 use super::notices;
 use super::partitions::PartitionSelection;
 use super::request::ConsumeRequest;
@@ -95,7 +95,7 @@ pub struct Run {
 impl Run {
     /// Creates a run that has not read anything.
     pub fn new(mut output: RecordOutput, request: &ConsumeRequest) -> Self {
-        output.skips_for_good = request.reader.commits();
+        output.skips_for_good = request.reader.commits() && request.decoding != Decoding::Raw;
         Self {
             output,
             positions: BTreeMap::new(),

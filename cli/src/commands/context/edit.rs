@@ -316,9 +316,7 @@ impl GlobalSettings {
             spellings::remove_overriding(&mut imported, &of_options);
             let destination = SecretDestination::of(args.secrets_to.as_deref(), &file);
             pairs = import::place_secrets(&imported, name, &destination, secrets)?;
-            if context.global.bootstrap.is_empty() {
-                import::refuse_shared_secrets(name, &imported, &pairs, &context.config.store)?;
-            }
+            import::refuse_shared_secrets(name, &imported, &pairs, &context.config.store)?;
             for note in &imported.notes {
                 context.status(format!("context \"{name}\": {note}"));
             }

@@ -67,13 +67,12 @@ impl FileArgs {
             return Ok(None);
         }
 
-        let mut loaded = if files.is_empty() {
+        let loaded = if files.is_empty() {
             Loaded::default()
         } else {
             load_to_copy(&files, &self.variables, context)?
         };
         test_data::check_files(&loaded)?;
-        test_data::keep_old_records(&mut loaded.manifest, is_new);
 
         let mut passwords = Passwords::new();
         for name in passwords::given(&loaded, context)? {
@@ -98,6 +97,13 @@ impl FileArgs {
 }
 
 impl ClusterFiles {
+    /// Returns true if a new cluster gets records with their own timestamps, which may be older than its retention.
+    pub(super) fn may_bring_old_records(&self) -> bool {
+        self.is_new
+            && (!self.archives.is_empty()
+                || self.loaded.manifest.records.iter().any(|records| records.is_json))
+    }
+
     /// Applies the files to a cluster of `kr dev up`, and returns the directories of its users. With `stops_on_failure`,
     /// stops the cluster if that fails.
     pub(super) async fn apply_to(

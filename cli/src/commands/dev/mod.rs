@@ -284,7 +284,7 @@ impl DevCommand {
 pub async fn up_seeded(seeded: ClusterFromMetadata, context: &mut Context) -> Result<Exit, CliError> {
     context.ui.dev_cluster.get_or_init(|| seeded.name.clone());
     let existing = crate::context::dev_clusters::cluster_directory(context, &seeded.name)?.state();
-    if matches!(existing, Ok(Some(state)) if !state.is_copy) {
+    if matches!(existing, Ok(Some(state)) if !state.is_copy || state.is_imported) {
         return Err(CliError::usage(format!("cluster \"{}\" exists, and is no rehearsal", seeded.name))
             .hint("choose another --name"));
     }

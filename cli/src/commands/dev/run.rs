@@ -67,6 +67,7 @@ pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliEr
     warn_of_visible_secrets(&args.shape.set, context);
     args.shape.resolve(context)?;
     let files = args.files.read(args.shape.snapshot.is_none(), context)?;
+    args.shape.keep_old_records(files.as_ref());
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_for_tests(&args.shape, &[], context).await?;

@@ -10,6 +10,7 @@ use kr_devcluster::{
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, split_name_and_level};
 use kr_maps::CollectMap;
 
+use super::cluster_file::ClusterFiles;
 use super::foreign_settings::{EXISTING, ForeignSettingsArgs};
 use super::registry_args::RegistryArgs;
 use super::security_args::SecurityArgs;
@@ -19,6 +20,9 @@ use crate::inputs::selection::brokers::BrokerSet;
 
 /// Property that a cluster from an import or a snapshot sets to a long time, so that it keeps old records.
 const RETENTION_CHECK: &str = "log.retention.check.interval.ms";
+
+/// Property with the default retention of topics.
+pub(super) const RETENTION: &str = "log.retention.ms";
 
 // Headings in the help.
 const NODES: &str = "Nodes and metadata";
@@ -177,6 +181,16 @@ impl ShapeArgs {
         set_option::resolve(&mut self.set, context)?;
         self.set.splice(..0, self.foreign.read(context)?);
         Ok(())
+    }
+
+    /// Turns off the default retention if the files need that, unless the user sets one. Otherwise test data would stop loading,
+    /// or vanish, once it is a week old.
+    pub(super) fn keep_old_records(&mut self, files: Option<&ClusterFiles>) {
+        let keys = [RETENTION, "log.retention.minutes", "log.retention.hours"];
+        let has_retention = self.set.iter().any(|property| keys.contains(&property.key.as_str()));
+        if files.is_some_and(ClusterFiles::may_bring_old_records) && !has_retention {
+            self.set.push(Property { node: None, key: RETENTION.to_owned(), value: "-1".to_owned() });
+        }
     }
 
     fn feature_levels(&self) -> Vec<(String, i16)> {

@@ -14,7 +14,7 @@ use kr_copy::archive::Archive;
 use kr_devcluster::{ClusterDir, Load, Loads, State, admin_options};
 use kr_maps::CollectMap;
 use kr_ops::apply::positions::{at, file_error};
-use kr_ops::manifest::{GroupOffset, Loaded, Manifest, OffsetPosition, Origin, RecordFile};
+use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
 use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source};
 use kr_records::key_field::KeyField;
@@ -24,6 +24,7 @@ use kr_text::message::Level;
 use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::Offset;
 
+use super::shape_args::RETENTION;
 use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::Config;
@@ -44,22 +45,6 @@ pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
         key_field(records, origin)?;
     }
     Ok(())
-}
-
-/// Turns off the retention of the topics that get records with their own timestamps, unless the file sets it. Otherwise a
-/// file of test data would stop loading when it is a week old.
-pub(super) fn keep_old_records(manifest: &mut Manifest, is_new: bool) {
-    for records in manifest.records.iter().filter(|records| records.is_json) {
-        let topic = manifest.topics.as_mut().and_then(|topics| topics.get_mut(&records.topic));
-        // Without `configs`, an existing topic keeps its overrides.
-        if let Some(topic) = topic.filter(|topic| is_new || topic.configs.is_some()) {
-            topic
-                .configs
-                .get_or_insert_default()
-                .entry("retention.ms".to_owned())
-                .or_insert_with(|| "-1".to_owned());
-        }
-    }
 }
 
 fn key_field(records: &RecordFile, origin: &Origin) -> Result<Option<KeyField>, CliError> {
@@ -306,8 +291,8 @@ async fn group_options(
     Ok(if options.is_empty() { vec!["--no-groups".to_owned()] } else { options })
 }
 
-/// Copies archives with `kr copy`. New topics keep their records, however old they are. The progress stays with the cluster.
-/// Groups get their offsets only until the first load has ended, and only if they had none in these partitions.
+/// Copies archives with `kr copy`. Its progress stays with the cluster. Groups get their offsets only until the first load has
+/// ended, and only if they had none in these partitions.
 pub(super) async fn load_archives(
     client: &Client,
     archives: &[PathBuf],
@@ -361,9 +346,11 @@ async fn copy_archive(
     (dir, state): (&ClusterDir, &State),
     context: &mut Context,
 ) -> Result<(), CliError> {
-    let mut words: Vec<OsString> =
-        ["kr", "copy", "--yes", "-C", "retention.ms=-1"].map(OsString::from).into();
+    let mut words: Vec<OsString> = ["kr", "copy", "--yes"].map(OsString::from).into();
     words.extend(group_options.into_iter().map(OsString::from));
+    if state.properties.get(RETENTION).is_some_and(|ms| ms == "-1") {
+        words.push("--exclude-config=retention.ms".into());
+    }
     if state.registry_url().is_none() {
         words.push("--no-schemas".into());
     }

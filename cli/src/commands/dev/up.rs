@@ -133,6 +133,7 @@ pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliErr
         Some(_) => args.files.read(false, context)?,
         None => args.files.read_for(args.name.as_str(), args.fresh, context)?,
     };
+    args.shape.keep_old_records(files.as_ref());
     let mut launch = Launch { snapshot_root: context.snapshot_root.clone(), ..args.launch() };
     if args.fresh {
         launch.spec.fresh = Some(args.name.naming(context)?);

@@ -20,8 +20,8 @@ use self::property_files::Extent;
 use super::paths::PathBase;
 use super::property_file::{self, Syntax};
 use super::secret_files::SecretFiles;
+use super::{ContextEntry, Store, overlap};
 use super::{Safety, secrets};
-use super::{Store, overlap};
 use crate::error::CliError;
 use crate::process::environment::Environment;
 
@@ -234,6 +234,14 @@ pub fn refuse_shared_secrets(
     let is_of_file = |key: &str| imported.secrets.iter().any(|secret| secret.property == key);
     let references =
         Vec::from_iter(properties.iter().filter(|(key, _)| is_of_file(key)).map(|(_, value)| value));
+    let is_repeated = |own: &ContextEntry| {
+        overlap(&own.bootstrap_servers, &imported.servers)
+            && own.properties.values().any(|value| references.contains(&value))
+    };
+    if store.contexts.get(name).is_some_and(is_repeated) {
+        return Ok(());
+    }
+
     for (other, entry) in &store.contexts {
         let is_other_cluster = other != name && !overlap(&entry.bootstrap_servers, &imported.servers);
         let shared = entry.properties.values().find(|value| references.contains(value));

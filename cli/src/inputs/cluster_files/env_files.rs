@@ -31,16 +31,6 @@ impl EnvFileArgs {
             let text = read_text(path, context)?;
             variables.add_env_file(path, &text).map_err(|why| CliError::usage(format!("{path}: {why}")))?;
         }
-
-        // A variable that is left over in a shell may belong to another cluster.
-        let overridden: Vec<String> = variables.overridden().map(str::to_owned).collect();
-        if !overridden.is_empty() {
-            let names = first_few(&overridden, NAMES_MAX);
-            return Err(CliError::usage(format!(
-                "the environment and --env-file have different values for {names}"
-            ))
-            .hint("unset the variable in the shell; to override a value, add a second --env-file"));
-        }
         Ok(variables)
     }
 
@@ -56,4 +46,16 @@ impl EnvFileArgs {
     pub fn options(&self) -> impl Iterator<Item = String> {
         self.env_files.iter().map(|path| shell::option("--env-file", path))
     }
+}
+
+/// Fails if the files have used a variable on which the environment and an env file disagree. The one in the shell may be left
+/// over from another cluster.
+pub(super) fn refuse_conflicts(variables: &Interpolator) -> Result<(), CliError> {
+    let conflicts = Vec::from_iter(variables.conflicts());
+    if conflicts.is_empty() {
+        return Ok(());
+    }
+    let names = first_few(&conflicts, NAMES_MAX);
+    Err(CliError::usage(format!("the environment and --env-file have different values for {names}"))
+        .hint("unset the variable in the shell; to override a value, add a second --env-file"))
 }

@@ -108,7 +108,9 @@ pub fn parse(
         }
     }
 
-    Ok(kr_ops::manifest::read_with_variables(sources, &variables).and_then(|mut loaded| {
+    let loaded = kr_ops::manifest::read_with_variables(sources, &variables);
+    env_files::refuse_conflicts(&variables)?;
+    Ok(loaded.and_then(|mut loaded| {
         loaded.incomplete.extend(incomplete);
         let errors = password_errors(&loaded, &variables);
         if errors.is_empty() { Ok(loaded) } else { Err(errors) }

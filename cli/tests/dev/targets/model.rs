@@ -167,8 +167,10 @@ fn resolve(case: &Case, options: &Options) -> Target {
     let own_registry = context.and_then(|context| context.registry);
     let of_shell =
         brokers_of_variables(case).or(variables.kr_context.map(|name| find_context(case, name).brokers));
-    let overrules_shell =
-        of_option.zip(of_shell).is_some_and(|(context, of_shell)| context.brokers != of_shell);
+    let overrules_shell = match named {
+        Some(_) => of_option.zip(of_shell).is_some_and(|(context, of_shell)| context.brokers != of_shell),
+        None => of_shell.is_some_and(|of_shell| of_shell != brokers.cluster),
+    };
     let registry_of_shell = variables.kr_schema_registry_url.filter(|_| !overrules_shell);
     let registry = endpoint(options.registry, Source::Option("--schema-registry-url"))
         .or(endpoint(of_option.and_then(|context| context.registry), Source::Context))
@@ -210,7 +212,7 @@ fn resolve_copy_end(case: &Case, end: CopyEnd, other_end: &Target) -> Target {
             if target.brokers.source != Source::Context {
                 target.brokers.source = Source::Option("--to");
             }
-            if of_other_cluster.is_some() {
+            if of_other_cluster.is_some() && narrowed.variables.kr_context.is_some() {
                 let variable = Source::Variable("KR_SCHEMA_REGISTRY_URL");
                 target.registry = endpoint(case.variables.kr_schema_registry_url, variable);
             }

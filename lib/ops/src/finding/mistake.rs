@@ -14,7 +14,7 @@ kr_text::named_enum! {
         UnknownQuota = "unknown-quota",
         /// A new name is legal, but looks like a slip.
         UnlikelyName = "unlikely-name",
-        /// A change of several topics harms one that other data depends on, such as `_schemas`.
+        /// A change breaks a topic that other data depends on, such as `_schemas`, or empties it along with others.
         SystemTopic = "system-topic",
         /// A reset names a group that does not exist.
         UnknownGroup = "unknown-group",

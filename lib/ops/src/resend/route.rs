@@ -333,8 +333,8 @@ fn other_record(ConsumedRecord { topic, partition, offset, .. }: &ConsumedRecord
 /// Returns the failure of a dead letter without a payload that `kr copy` has written.
 fn copied_letter(ConsumedRecord { topic, partition, offset, .. }: &ConsumedRecord) -> Failure {
     let message = format!(
-        "the dead letter has no payload, and was copied from another cluster, where {partition}:{offset} of \"{topic}\" \
-        may be another record"
+        "the dead letter has no payload, and was written by `kr copy`, which changes offsets: \
+        {partition}:{offset} of \"{topic}\" may be another record"
     );
     Failure::new("OTHER_RECORD", &**topic, message).hint(format!(
         "find the record, and send it with `kr resend {topic} --record PARTITION:OFFSET`; {SKIP_HINT}"

@@ -144,13 +144,8 @@ fn report_effects(changes: &[&KeyChange], state: &State, review: &mut Review) {
         review.effects.extend(dormant);
     }
     review.report(reported.values().map(|effect| effect.finding(state)));
-    let selected = changes.iter().filter_map(|change| topic_of(change)).collect();
-    review.report(topics::swept_along(&expiring_topics, &selected));
+    review.report(expiring_topics.iter().filter_map(|topic| topics::broken_layout(topic)));
     review.report(expiring_topics.into_iter().filter_map(topics::lost_state).map(Finding::unsaved));
-}
-
-fn topic_of(change: &KeyChange) -> Option<&str> {
-    if let ConfigTarget::Topic(name) = &change.target { Some(name) } else { None }
 }
 
 fn reaches_no_record(change: &KeyChange, state: &State) -> bool {

@@ -6,7 +6,7 @@ use kr_client::admin::{CreatedTopic, NewTopic, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_client::safety::Operation;
 use kr_kafka::rules::Rule;
-use kr_kafka::topic_name::{is_internal, system_owner};
+use kr_kafka::topic_name::{REMOTE_LOG_METADATA, SCHEMAS, is_internal, system_owner};
 use kr_maps::CollectMap;
 use kr_text::count::counted;
 use kr_text::list::first_few;
@@ -119,8 +119,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
         ))]);
     }
     review.report(consequences);
-    let names = BTreeSet::from_iter(step.targets.iter().map(String::as_str));
-    review.report(swept_along(&names, &names));
+    review.report(step.targets.iter().filter_map(|topic| broken_layout(topic)));
     review.report(state.readers.iter().map(|reader| {
         Finding::note(format!(
             "group \"{}\" skips the first records of the new partitions if its auto.offset.reset is latest",
@@ -173,7 +172,7 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
     review.report(state.hides_readers.then(|| Finding::consequence(Loss::Unchecked, unknown)));
     review.report(state.readers.iter().filter_map(unread_records));
     let topics: BTreeSet<&str> = trims.iter().map(|trim| &*trim.partition.topic).collect();
-    review.report(swept_along(&topics, &topics));
+    review.report(swept_along(&topics));
     review.report(topics.into_iter().filter_map(lost_state));
 
     let row = |Trim { partition, start, end, new_start, .. }: &Trim| {
@@ -229,7 +228,7 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
         review.report([Finding::consequence(Loss::Unchecked, text).unsaved()]);
     }
 
-    review.report(swept_along(&deleted, &deleted));
+    review.report(swept_along(&deleted));
     review.report(topics.iter().filter_map(|(topic, _)| lost_state(&topic.name)));
     review.report(topics.iter().filter_map(|(topic, _)| lost_definition(&topic.name, state)));
 
@@ -247,9 +246,16 @@ pub(super) fn lost_state(topic: &str) -> Option<Finding> {
     Some(Finding::consequence(Loss::ApplicationState, text))
 }
 
-/// Returns a mistake for each `harmed` topic that other data depends on, if ordinary topics are `selected` too. A pattern or a
-/// pipe has then included it by accident. Kafka's internal topics are selected only with `--include-internal`.
-pub(super) fn swept_along(harmed: &BTreeSet<&str>, selected: &BTreeSet<&str>) -> Vec<Finding> {
+/// Returns a mistake for a topic whose owner works only if it keeps its partitions and all its records.
+pub(super) fn broken_layout(topic: &str) -> Option<Finding> {
+    let owner = system_owner(topic).filter(|_| [SCHEMAS, REMOTE_LOG_METADATA].contains(&topic))?;
+    let text = format!("{owner} needs \"{topic}\" to keep its number of partitions and its old records");
+    Some(Finding::mistake(Mistake::SystemTopic, text).hint("leave this topic out"))
+}
+
+/// Returns a mistake for each topic that other data depends on, if ordinary topics lose their records too. A pattern or a pipe
+/// has then included it by accident. Kafka's internal topics are selected only with `--include-internal`.
+fn swept_along(selected: &BTreeSet<&str>) -> Vec<Finding> {
     if selected.iter().all(|topic| system_owner(topic).is_some()) {
         return Vec::new();
     }
@@ -262,7 +268,7 @@ pub(super) fn swept_along(harmed: &BTreeSet<&str>, selected: &BTreeSet<&str>) ->
                 .hint("leave it out, or change it with a command of its own"),
         )
     };
-    harmed.iter().filter_map(mistake).collect()
+    selected.iter().filter_map(mistake).collect()
 }
 
 fn lost_definition(topic: &str, state: &State) -> Option<Finding> {

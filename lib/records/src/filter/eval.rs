@@ -17,7 +17,7 @@ use super::number;
 use super::parse::{Comparison, Constant, Expr, Operand, parse};
 use super::text::TextTest;
 use super::typed_json::TypedJson;
-use crate::schemas::{DecodedRecord, Fields, Outcome, RecordField};
+use crate::schemas::{DecodedRecord, Fields, Outcome, RecordField, has_undecoded_key};
 
 /// Condition for records.
 #[derive(Clone, Debug)]
@@ -32,7 +32,7 @@ pub struct Filter {
 
 /// Record for which a condition depends on data that was not decoded.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot test --where on record {partition}:{offset} of \"{topic}\": {reason}")]
+#[error("cannot tell if record {partition}:{offset} of \"{topic}\" matches: {reason}")]
 pub struct Undecided {
     topic: String,
     partition: i32,
@@ -42,11 +42,23 @@ pub struct Undecided {
 }
 
 impl Undecided {
+    /// Creates the error for a record that has failed to decode, or else has this binary field.
+    pub(crate) fn new(record: &RecordRef<'_>, decoded: &DecodedRecord, field: RecordField) -> Self {
+        let failure = RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure());
+        Self {
+            topic: record.topic.to_string(),
+            partition: record.partition.0,
+            offset: record.offset.0,
+            reason: failure
+                .map_or_else(|| format!("its {field} is binary, and no schema decodes it"), str::to_owned),
+        }
+    }
+
     /// Returns advice for the user.
     pub fn hint(&self) -> String {
         let Self { partition, offset, .. } = self;
         format!(
-            "provide its schema, or leave the record out with `!(partition == {partition} && offset == {offset}) && ...`"
+            "provide its schema, or leave it out with --where '!(partition == {partition} && offset == {offset}) && ...'"
         )
     }
 }
@@ -89,32 +101,22 @@ impl Filter {
                 && decoded[field].outcome == Outcome::Stored
                 && field.of(record).is_some_and(is_binary)
         };
-        let opaque = Fields { key: is_opaque(RecordField::Key), value: is_opaque(RecordField::Value) };
+        let has_opaque_value = is_opaque(RecordField::Value);
+        let has_opaque_key =
+            is_opaque(RecordField::Key) || self.fields.key && has_undecoded_key(record, decoded);
 
         let subject = Subject { record, decoded };
-        let result = if opaque == Fields::default() {
-            subject.holds(&self.expr)
-        } else {
+        let result = if has_opaque_key || has_opaque_value {
             let is_unknown = |test: &Expr| {
-                opaque.key && has_operand(test, is_key_path)
-                    || opaque.value && has_operand(test, is_value_path)
+                has_opaque_key && fields(test).key || has_opaque_value && has_operand(test, is_value_path)
             };
             subject.holds_without(&self.as_written, &is_unknown)
+        } else {
+            subject.holds(&self.expr)
         };
 
-        result.ok_or_else(|| {
-            let failure = RecordField::BOTH.into_iter().find_map(|field| decoded[field].failure());
-            let field = if opaque.value { RecordField::Value } else { RecordField::Key };
-            Undecided {
-                topic: record.topic.to_string(),
-                partition: record.partition.0,
-                offset: record.offset.0,
-                reason: failure.map_or_else(
-                    || format!("its {field} is binary, and no schema decodes it"),
-                    str::to_owned,
-                ),
-            }
-        })
+        let field = if has_opaque_value { RecordField::Value } else { RecordField::Key };
+        result.ok_or_else(|| Undecided::new(record, decoded, field))
     }
 
     /// Returns true if a record fails because of its key, position or time, whatever its value and headers are.

@@ -2,7 +2,7 @@
 //!
 //! The advice is optional: after the first failure of the registry, there is none.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use kr_client::NewRecord;
@@ -37,8 +37,8 @@ pub struct SchemaAdvisor {
     /// True if keys are encoded with a version that the user has not chosen.
     has_latest_key_schema: bool,
     checked: Fields<BTreeSet<Arc<str>>>,
-    /// Topics whose first schema id was checked.
-    checked_ids: Fields<BTreeSet<Arc<str>>>,
+    /// Schema ids that were checked, by topic; `None` if the topic accepts any.
+    checked_ids: Fields<BTreeMap<Arc<str>, Option<BTreeSet<i32>>>>,
 }
 
 impl SchemaAdvisor {
@@ -70,29 +70,34 @@ impl SchemaAdvisor {
         )
     }
 
-    /// Returns a field that is written unchanged with a schema id, if it is the first of its topic.
+    /// Returns a field that is written unchanged with a schema id, if that id is new in its topic.
     pub fn unchecked_id(&self, record: &NewRecord, marks: &FieldMarks) -> Option<(RecordField, i32)> {
         self.registry.as_ref()?;
         [(RecordField::Value, &record.value), (RecordField::Key, &record.key)].into_iter().find_map(
             |(field, data)| {
                 let SchemaId::Number(id) = Frame::read(data.as_deref()?, None).ok()?.id else { return None };
                 let is_unchanged = self.is_plain[field] && marks[field].is_none();
-                (is_unchanged && !self.checked_ids[field].contains(&record.topic)).then_some((field, id))
+                let checked = self.checked_ids[field].get(&record.topic);
+                let is_new = checked.is_none_or(|ids| ids.as_ref().is_some_and(|ids| !ids.contains(&id)));
+                (is_unchanged && is_new).then_some((field, id))
             },
         )
     }
 
     /// Asks the registry if a schema id belongs to the subject of a field. A topic without a subject accepts any id.
     pub async fn check_id(&mut self, topic: &Arc<str>, field: RecordField, id: i32) -> Option<SchemaWarning> {
-        self.checked_ids[field].insert(Arc::clone(topic));
         let subject = field.subject(topic);
-        match is_foreign(self.registry.as_ref()?, &subject, id).await {
-            Ok(is_foreign) => is_foreign.then_some(SchemaWarning::ForeignId(field, subject, id)),
-            Err(error) => {
-                self.registry.take_if(|_| error.is_unavailable());
-                None
-            }
+        let has_id = subject_has_id(self.registry.as_ref()?, &subject, id).await;
+        self.registry.take_if(|_| has_id.as_ref().is_err_and(kr_registry::Error::is_unavailable));
+
+        // A subject that cannot be read stops no record.
+        let has_id = has_id.ok().flatten();
+        let checked = self.checked_ids[field].entry(Arc::clone(topic)).or_default();
+        match has_id {
+            Some(_) => _ = checked.get_or_insert_default().insert(id),
+            None => *checked = None,
         }
+        (has_id == Some(false)).then_some(SchemaWarning::ForeignId(field, subject, id))
     }
 
     /// Asks the registry about a field of a topic.
@@ -118,18 +123,22 @@ impl SchemaAdvisor {
     }
 }
 
-/// Returns true if a subject exists, and none of its versions has this id, not even a soft-deleted one.
-async fn is_foreign(registry: &Registry, subject: &str, id: i32) -> Result<bool, kr_registry::Error> {
+/// Returns true if a version of a subject has this id, even a soft-deleted one, or `None` if the subject does not exist.
+async fn subject_has_id(
+    registry: &Registry,
+    subject: &str,
+    id: i32,
+) -> Result<Option<bool>, kr_registry::Error> {
     if !registry.has_subject(subject).await? {
-        return Ok(false);
+        return Ok(None);
     }
     // Most records have one of the latest versions.
     for version in registry.versions(subject, Deleted::Included).await?.into_iter().rev() {
         if registry.version_with(subject, Version::Number(version), Deleted::Included).await?.id == id {
-            return Ok(false);
+            return Ok(Some(true));
         }
     }
-    Ok(true)
+    Ok(Some(false))
 }
 
 /// Returns true if data starts like a frame of any registry, or a header has its id.

@@ -414,6 +414,15 @@ impl RecordField {
     }
 }
 
+/// Returns true if the key of a record has a schema id, but was not decoded. Numbers and UUIDs only look like that.
+pub(crate) fn has_undecoded_key(record: &RecordRef<'_>, decoded: &DecodedRecord) -> bool {
+    let may_be_plain = record.key.is_some_and(|key| BINARY_KEY_BYTES.contains(&key.len()));
+    decoded.key.outcome == Outcome::Stored
+        && RecordField::Key.frame(record).is_some()
+        && !may_be_plain
+        && !is_internal(record)
+}
+
 fn frame<'a>(record: &RecordRef<'a>, field: RecordField, data: &'a [u8]) -> Result<Frame<'a>, FrameError> {
     Frame::read(data, last_header(record, field.header()))
 }

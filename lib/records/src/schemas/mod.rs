@@ -16,6 +16,7 @@ mod tests;
 
 pub use advisor::{SchemaAdvisor, SchemaWarning};
 pub use decoded::{Decoded, DecodedRecord, Fields, Outcome, RecordField};
+pub(crate) use decoder::has_undecoded_key;
 pub use decoder::{DecoderOptions, FieldDecoding, MissingSchema, RecordDecoder};
 pub(crate) use encoder::encode_text;
 pub use encoder::{

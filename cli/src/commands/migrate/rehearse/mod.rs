@@ -68,7 +68,7 @@ pub struct RehearseArgs {
     /// Do not use a network namespace, so that other programs on this machine can connect to the nodes
     #[arg(long, requires = "kafka")]
     no_namespace: bool,
-    /// Name of the local cluster; an earlier one with this name is replaced
+    /// Name of the local cluster; an earlier rehearsal with this name is replaced
     #[arg(long, value_name = "NAME", default_value = "rehearsal", conflicts_with = "kafka")]
     #[arg(add = Names::DevClusters)]
     name: String,

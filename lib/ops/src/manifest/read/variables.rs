@@ -58,7 +58,7 @@ impl Expansion<'_> {
     }
 
     fn text(&self, template: &str, origin: &Origin, part: Part) -> Parsed<String> {
-        let Interpolated { text, missing, empty, has_references } =
+        let Interpolated { text, missing, empty, has_references, .. } =
             self.variables.interpolate(template).map_err(|why| origin.error(why))?;
         if part == Part::SecretConfig && has_references {
             let error = origin.error("a secret config cannot use variables");
