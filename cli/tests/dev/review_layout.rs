@@ -63,7 +63,7 @@ fn diff_dry_run_and_result_have_the_same_rows() {
     );
     assert_eq!(
         run(&user, "diff topics.yaml -t logs. --prefix"),
-        (0, "In context \"dev\": no differences\n".to_owned())
+        (0, "In context \"dev\": no differences in these topics and their configs\n".to_owned())
     );
 }
 

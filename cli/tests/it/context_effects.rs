@@ -69,16 +69,16 @@ fn context_commands_name_what_overrides_them() {
     shell.done("context add staging -b s:1");
     assert_eq!(shell.done("KR_CONTEXT=prod context use prod"), "using context \"prod\"\n");
 
-    for (line, source) in [
-        ("KR_CONTEXT=staging context use prod", "\"staging\", which $KR_CONTEXT selects"),
-        ("KR_BOOTSTRAP=x:1 context use prod", "x:1, which $KR_BOOTSTRAP selects"),
-        ("KR_BOOTSTRAP=x:1 context edit prod --read-only", "x:1, which $KR_BOOTSTRAP selects"),
-        ("KR_SCHEMA_REGISTRY_URL=http://x:2 context use prod", "$KR_SCHEMA_REGISTRY_URL overrides"),
-        ("KR_CLIENT_ID=a context edit staging -X client.id=b", "$KR_CLIENT_ID overrides client.id"),
-        ("KR_CONTEXT=prod context add new -b n:1 --use", "$KR_CONTEXT selects"),
-    ] {
-        assert!(shell.done(line).contains(source), "{line}");
-    }
+    let check = |line: &str, wanted_code: i32, source: &str| {
+        let (code, said) = shell.run(line);
+        assert!(code == wanted_code && said.contains(source), "{line}: {code}, {said}");
+    };
+    check("KR_CONTEXT=staging context use prod", 1, "\"staging\", which $KR_CONTEXT selects");
+    check("KR_BOOTSTRAP=x:1 context use prod", 1, "x:1, which $KR_BOOTSTRAP selects");
+    check("KR_BOOTSTRAP=x:1 context edit prod --read-only", 0, "x:1, which $KR_BOOTSTRAP selects");
+    check("KR_SCHEMA_REGISTRY_URL=http://x:2 context use prod", 0, "$KR_SCHEMA_REGISTRY_URL overrides");
+    check("KR_CLIENT_ID=a context edit staging -X client.id=b", 0, "$KR_CLIENT_ID overrides client.id");
+    check("KR_CONTEXT=prod context add new -b n:1 --use", 1, "$KR_CONTEXT selects");
     assert!(!shell.done("KR_BOOTSTRAP=x:1 context edit staging --read-only").contains("warning"));
 
     shell.write(
@@ -86,9 +86,9 @@ fn context_commands_name_what_overrides_them() {
         "current = 'prod'\ncontexts.prod.bootstrap_servers = 't:1'\ncontexts.team.bootstrap_servers = 't:1'",
     );
     shell.done("context trust --yes");
-    for line in ["context use staging", "context edit prod --max-blast 1", "context add team -b x:1"] {
-        assert!(shell.done(line).contains(".kr.toml"), "{line}");
-    }
+    check("context use staging", 1, ".kr.toml");
+    check("context edit prod --max-blast 1", 0, ".kr.toml");
+    check("context add team -b x:1", 0, ".kr.toml");
     assert!(!shell.done("context edit staging --max-blast 1").contains("warning"));
 }
 

@@ -75,8 +75,8 @@ impl Item for ContextImportRow {
 
 published!(ContextImportRow, "context import");
 
-/// Imports the contexts of a file.
-pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
+/// Returns the contexts in the file. Fails if an option does not fit them.
+fn read_contexts(args: &ImportArgs, context: &mut Context) -> Result<Vec<ImportedContext>, CliError> {
     if (GlobalArgs { context: None, ..context.global.clone() }).selects_cluster() {
         return Err(CliError::usage("-b, -X and the other connection options have no effect on an import")
             .hint("import the file without them, and add them with `kr context edit`"));
@@ -102,6 +102,12 @@ pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
         return Err(CliError::usage(format!("--use: {} has no current context", args.file.display()))
             .hint("import it without --use, and select a context with `kr context use NAME`"));
     }
+    Ok(found)
+}
+
+/// Imports the contexts of a file.
+pub fn run(args: &ImportArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let found = read_contexts(args, context)?;
 
     let file = super::user_file(context)?;
     let (mut store, lock) = if args.dry_run {

@@ -77,9 +77,10 @@ impl User {
 #[test]
 fn check_resolves_defaults_and_variables_without_a_cluster() {
     let user = User::with_shared_file();
-    user.file("later.env", "RETENTION=1d\nREPLICAS=2\n");
+    user.file("later.env", "RETENTION=1d\nREPLICAS=3\n");
 
     let line = "apply c.yaml --check --env-file test.env --env-file later.env";
+    user.document(&[("REPLICAS", "2")], line, 2);
     let checked = user.document(&[("REPLICAS", "3")], line, 0);
 
     let configs = |segment: &str| json!({"retention.ms": "86400000", "segment.ms": segment});

@@ -144,7 +144,6 @@ impl Generator {
                 format!("${{UNSET:-${{{name}}}}}")
             }
             _ => {
-                self.set_in_file(&name, "overridden");
                 self.case.environment.push((name.clone(), value.to_owned()));
                 format!("${{{name}}}")
             }

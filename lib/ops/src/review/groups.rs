@@ -40,7 +40,7 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
         let skipped = skips.map(|count| count.max(0)).fold(0, i64::saturating_add);
         if !edits.iter().any(|(_, edit)| edit.redelivers) {
             let bound = if skipped > 0 { "up to " } else { "" };
-            let uncounted = match edits.iter().filter(|(_, edit)| edit.before.is_none()).count() {
+            let uncounted = match edits.iter().filter(|(_, edit)| may_skip_unknown_records(edit)).count() {
                 0 => String::new(),
                 count => format!(", not counting {} without a committed offset", counted(count, "partition")),
             };
@@ -111,6 +111,11 @@ pub(super) fn abandoned_records(group: &GroupOffsets, state: &State) -> Option<F
         describe_unread(lag)
     );
     Some(Finding::consequence(Loss::UnreadRecords, text).unsaved())
+}
+
+/// Returns true for the first offset of a group in a partition, unless no record can be before it.
+fn may_skip_unknown_records(edit: &OffsetEdit) -> bool {
+    edit.before.is_none() && edit.after.as_ref().is_some_and(|new| new.offset.0 > 0)
 }
 
 /// Returns `group "a"` for one group, and otherwise their number.

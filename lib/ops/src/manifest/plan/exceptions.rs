@@ -202,7 +202,7 @@ mod tests {
     /// Prunes everything with these exceptions. Returns the refused names and the warnings.
     fn prune(except: &str) -> (Vec<String>, Vec<String>) {
         let manifest = |text: &str| read(vec![Source::new("c", text)]).unwrap().manifest;
-        let topics = ["app-store-changelog", "ledger", "pay.in", "payroll", "x-v2"]
+        let topics = ["app-store", "ledger", "pay.in", "payroll", "x-v2"]
             .map(|name| format!("{{name: {name}, configs: {{}}}}"));
         let content = manifest(&format!("topics: [{}]\nusers: [{{name: ops}}]", topics.join(", ")));
         let wanted =
@@ -229,7 +229,7 @@ mod tests {
             ("{topics: Ledger}", &["ledger"][..]),
             ("{topics: legder}", &["ledger"]),
             ("{topics: 'legder*'}", &["ledger"]),
-            ("{topics: 'app.*'}", &["app-store-changelog"]),
+            ("{topics: 'app.*'}", &["app-store"]),
             ("{topics: pay.}", &["pay.in"]),
             ("{users: 'User:ops'}", &["ops"]),
             ("{users: 'dev, ops'}", &["ops"]),
