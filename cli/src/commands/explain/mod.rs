@@ -129,6 +129,9 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let group_name = args.group_name().map(|name| name.text);
     let group = facts.groups.iter().find(|group| Some(&*group.id) == group_name).cloned();
     let mut failures = gaps.failures(&wanted.data);
+    if failures.is_empty() {
+        failures.extend(case.as_ref().and_then(unknown_lag));
+    }
     let partitions =
         partitions::measure(&client, &scope, &facts, args.interval, &mut failures, context).await;
     let mut times = Times::of(&client, &scope, &facts, group.as_deref()).await;
@@ -233,6 +236,16 @@ async fn read(
         ));
     }
     Ok((reading, case))
+}
+
+/// Returns a failure if the watched group has a partition whose lag cannot be read, so that an alarm may be missing.
+fn unknown_lag(group: &GroupEvidence) -> Option<Failure> {
+    let (partition, reason) = group.unreadable.first_key_value()?;
+    Some(Failure::new(
+        "UNKNOWN_OFFSETS",
+        partition.to_string(),
+        format!("cannot read the lag in {partition}: {reason}"),
+    ))
 }
 
 /// Returns true if the brokers promptly list a group with this name. Fails if it may also mean a topic.

@@ -40,3 +40,8 @@ fn dev_clusters_keep_their_data_and_their_clients() {
 fn unread_znodes_neither_pass_nor_replace_a_backup() {
     play("migration");
 }
+
+#[test]
+fn group_with_unknown_lag_does_not_pass() {
+    play("diagnosis");
+}
