@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use kr_client::options::tunnel::ADDRESS_MAP;
 use kr_text::list::comma_separated;
 use toml_edit::{Array, value};
 
@@ -10,10 +11,8 @@ use super::overrides;
 use crate::args::GlobalArgs;
 use crate::commands::prelude::*;
 use crate::config::import::{self, ImportFormat, ImportedContext, SecretDestination};
-use crate::config::overlap;
 use crate::config::secret_files::SecretFiles;
-use crate::config::{ContextEntry, Store, topic_formats};
-use kr_client::options::tunnel::ADDRESS_MAP;
+use crate::config::{ContextEntry, Store, overlap, topic_formats};
 
 declare!("context import", selects: ConfigFile, needs: []);
 

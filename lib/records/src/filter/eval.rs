@@ -585,6 +585,24 @@ mod tests {
     }
 
     #[test]
+    fn part_of_binary_data_decides_nothing() {
+        let decide = |expr: &str, key: &'static str, value: &'static str| {
+            let filter = Filter::parse(expr, Timestamp::UNIX_EPOCH).unwrap();
+            filter.decide(&record(key, value).borrow(), &DecodedRecord::default()).ok()
+        };
+        let avro = "\0\0\0\0\x01\x02";
+
+        assert_eq!(decide("value.region == 'eu'", "a", avro), None);
+        assert_eq!(decide("value.region != 'us'", "a", avro), None);
+        assert_eq!(decide("key == 'a'", avro, "text"), None);
+
+        assert_eq!(decide("key == 'b' && value.region == 'eu'", "a", avro), Some(false));
+        assert_eq!(decide("value contains 'eu'", "a", avro), Some(false));
+        assert_eq!(decide("value.region != 'us'", "a", "{}"), Some(true));
+        assert_eq!(decide("value.region == 'eu'", "a", "plain text"), Some(false));
+    }
+
+    #[test]
     fn where_can_test_every_field_of_a_record() {
         for expr in [
             r#"key == "a17" && value.amount > 10 && header("x") =~ "^re""#,
