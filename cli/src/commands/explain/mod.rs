@@ -128,10 +128,7 @@ pub async fn run(args: &ExplainArgs, context: &mut Context) -> Result<Exit, CliE
     let Reading { facts, gaps, excused, .. } = reading;
     let group_name = args.group_name().map(|name| name.text);
     let group = facts.groups.iter().find(|group| Some(&*group.id) == group_name).cloned();
-    let mut failures = gaps.failures(&wanted.data);
-    if failures.is_empty() {
-        failures.extend(case.as_ref().and_then(unknown_lag));
-    }
+    let mut failures = or_unknown_lag(gaps.failures(&wanted.data), case.as_ref());
     let partitions =
         partitions::measure(&client, &scope, &facts, args.interval, &mut failures, context).await;
     let mut times = Times::of(&client, &scope, &facts, group.as_deref()).await;
@@ -238,14 +235,16 @@ async fn read(
     Ok((reading, case))
 }
 
-/// Returns a failure if the watched group has a partition whose lag cannot be read, so that an alarm may be missing.
-fn unknown_lag(group: &GroupEvidence) -> Option<Failure> {
-    let (partition, reason) = group.unreadable.first_key_value()?;
-    Some(Failure::new(
-        "UNKNOWN_OFFSETS",
-        partition.to_string(),
-        format!("cannot read the lag in {partition}: {reason}"),
-    ))
+/// Returns the failures of the cluster, or else one for a partition of the watched group whose lag cannot be read. An alarm may be
+/// missing then.
+fn or_unknown_lag(failures: Vec<Failure>, group: Option<&GroupEvidence>) -> Vec<Failure> {
+    match group.and_then(|group| group.unreadable.first_key_value()) {
+        Some((partition, reason)) if failures.is_empty() => {
+            let message = format!("cannot read the lag in {partition}: {reason}");
+            vec![Failure::new("UNKNOWN_OFFSETS", partition.to_string(), message)]
+        }
+        _ => failures,
+    }
 }
 
 /// Returns true if the brokers promptly list a group with this name. Fails if it may also mean a topic.
