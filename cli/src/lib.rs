@@ -298,7 +298,8 @@ fn listener(verbosity: u8) -> impl tracing::Subscriber + Send + Sync {
         _ => tracing::Level::TRACE,
     };
     let log = tracing_subscriber::fmt().with_max_level(level).with_timer(LogTime);
-    log.with_writer(process::io::stderr).with_ansi(false).finish()
+    // The library would report a closed stderr to stderr, and panic.
+    log.with_writer(process::io::stderr).with_ansi(false).log_internal_errors(false).finish()
 }
 
 /// Time format of log lines. It uses the time zone in which the command shows all times.

@@ -116,6 +116,18 @@ fn closed_pipe_keeps_the_exit_code_and_the_error() {
 }
 
 #[test]
+fn verbose_command_does_its_work_although_stderr_is_closed() {
+    let cluster = cluster();
+    let (reader, writer) = std::io::pipe().unwrap();
+    drop(reader);
+
+    let mut command = crate::process::command(&cluster, &["topic", "create", "new", "-vv"]);
+    let output = command.stderr(writer).output().unwrap();
+
+    assert!(output.status.success() && cluster.state().topics.contains_key("new"), "{output:?}");
+}
+
+#[test]
 fn inaccessible_home_is_a_warning_only_if_no_context_is_needed() {
     let cluster = cluster();
     let dir = tempfile::tempdir().unwrap();
