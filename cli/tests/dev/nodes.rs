@@ -100,6 +100,13 @@ fn disk_of_a_voter_is_replaced_like_in_production() {
     assert_eq!(observers(&user), [2]);
     let (code, error) = user.fails(&words("dev node replace-disk 3 --yes"));
     assert!(code == 6 && error.contains("no majority"), "{error}");
+    let reports_lost_disk = || {
+        let output = user.kr(&["doctor"]);
+        let is_reported = String::from_utf8_lossy(&output.stdout).contains("has lost its disk");
+        assert!(!is_reported || output.status.code() == Some(3), "{output:?}");
+        is_reported
+    };
+    assert!(within(Duration::from_secs(60), reports_lost_disk));
     eventually(&user, "quorum remove 2 --yes");
     // The command fails until the new directory fetches, but must never refuse because of the lost one.
     eventually_without(&user, "quorum add 2 --yes", &[6]);

@@ -34,7 +34,7 @@ const EXAMPLES: &str = "Examples:
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 pub struct DoctorArgs {
-    /// Exit with code 3 if a finding has at least this severity; with "alarm", only for an alarm
+    /// Exit with code 3 if a finding or cause has at least this severity; with "alarm", only for an alarm
     #[arg(long, value_parser = FailOn::parser(), value_name = "SEVERITY", default_value = "error")]
     fail_on: FailOn,
     /// Only run these checks
@@ -157,7 +157,9 @@ impl Diagnosis {
         let FailOn::Finding(severity) = fail_on else { return ExitCondition::Alarm };
         let failing = self.findings.iter().filter(|finding| finding.severity() >= severity);
         let Some(worst) = failing.min_by_key(|finding| Reverse(finding.severity())) else {
-            return ExitCondition::NotMet;
+            // A cause can be worse than its findings, such as a lost voter that leaves no further one to lose.
+            let cause = self.causes.iter().find(|cause| cause.severity >= severity);
+            return cause.map_or(ExitCondition::NotMet, |cause| ExitCondition::Met(cause.title.clone()));
         };
 
         // Scripts run this command to decide whether they can restart the next broker.

@@ -415,4 +415,10 @@ fn observer_with_a_new_disk_is_not_behind_for_its_old_one() {
     assert!(found(&facts).contains(&"Q03"));
     facts.quorum.as_mut().unwrap().observers.push(replica(3));
     assert!(!found(&facts).contains(&"Q03"));
+
+    // The node becomes a voter with its new disk.
+    let quorum = facts.quorum.as_mut().unwrap();
+    quorum.observers.pop();
+    quorum.observers[0].directory = Some(kr_wire::ids::DirectoryId(kr_wire::ids::Uuid::from_u128(1)));
+    assert!(!found(&facts).contains(&"Q03"));
 }

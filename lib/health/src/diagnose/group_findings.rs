@@ -168,11 +168,13 @@ impl GroupEvidence {
             findings.iter().any(|finding| finding.is_problem && ids.contains(&finding.id))
         };
         let is_caught_up = self.second.is_caught_up();
+        let is_idle = self.second.group.members.is_empty() && is_caught_up;
         match () {
             () if has(&[NoMembers]) => GroupVerdict::Dead,
             () if has(REBALANCES) => GroupVerdict::Rebalancing,
             () if has(&[Blocked]) => GroupVerdict::Blocked,
-            () if has(&[Stuck, NoLeader, OutOfRange, Unassigned, NotReady]) => GroupVerdict::Stuck,
+            () if has(&[Stuck, NoLeader, Unassigned, NotReady]) => GroupVerdict::Stuck,
+            () if has(&[OutOfRange]) && !is_idle => GroupVerdict::Stuck,
             () if has(&[Slow, Expiring]) => GroupVerdict::Slow,
             () if self.is_provisional && !is_caught_up => GroupVerdict::Measuring,
             () if !self.unreadable.is_empty() || self.hidden.is_some() => GroupVerdict::Unknown,

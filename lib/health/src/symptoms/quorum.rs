@@ -212,9 +212,9 @@ fn behind(
         return Vec::new();
     };
     let has_new_disk = |replica: &QuorumReplica| {
-        replicas(quorum)
-            .iter()
-            .any(|other| other.id == replica.id && other.last_fetch_ms > replica.last_fetch_ms)
+        let voters = quorum.voters.iter().filter(|voter| voter.directory != replica.directory);
+        let mut others = replicas(quorum).iter().chain(voters);
+        others.any(|other| other.id == replica.id && other.last_fetch_ms > replica.last_fetch_ms)
     };
     let symptom = |replica: &QuorumReplica| {
         let progress = ReplicaProgress::of(quorum, replica);
