@@ -11,7 +11,7 @@ use crate::problems::Affected;
 
 /// Describes a gap that an earlier run has stored.
 pub(crate) fn describe_stored_gap(gap: Gap) -> Failure {
-    let hint = "these records were deleted before they could be backed up; the archive has the later ones";
+    let hint = "the archive has the later records";
     Loss::Gap(gap).describe().hint(hint)
 }
 

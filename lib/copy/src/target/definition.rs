@@ -113,7 +113,10 @@ impl ClusterCopy {
                 );
                 let hint = format!("leave the config out with {exclude}, or run `{raise}`");
                 found.push(Difference::Loss(topic_difference(name, &text).hint(hint)));
-            } else if !is_same_value(own, value) && !self.is_higher_default(source, key, &actual, &wanted) {
+            } else if !is_same_value(own, value)
+                && !self.is_higher_default(source, key, &actual, &wanted)
+                && !would_delete_earlier(key, value, &actual, &wanted)
+            {
                 let set = set_config_command(name, &TopicConfigs::from([(key.clone(), value.clone())]));
                 let hint = format!("leave the config out with {exclude}, or run `{set}`");
                 let text = format!("has {key}={own} instead of {value}");
@@ -136,4 +139,11 @@ impl ClusterCopy {
         let is_default = !is_own && !self.options.configs.contains_key(key);
         key == "max.message.bytes" && is_default && limit(actual, key) >= limit(wanted, key)
     }
+}
+
+/// Returns true if the target would keep less than its source with the source's value, because their cleanup policies differ.
+fn would_delete_earlier(key: &str, value: &str, actual: &TopicConfigs, wanted: &TopicConfigs) -> bool {
+    let mut changed = actual.clone();
+    changed.insert(key.to_owned(), value.to_owned());
+    configs_to_keep_as_much(&changed, wanted).contains_key(key)
 }
