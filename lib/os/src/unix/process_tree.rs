@@ -47,13 +47,25 @@ impl ProcessTree {
     /// Ends the processes with SIGTERM, and two seconds later with SIGKILL.
     pub async fn end(&self) {
         let began = Instant::now();
-        let mut left = with_variable(&self.assignment());
+        let mut left = self.running().await;
         send_to_all(&left, Signal::TERM);
         while !left.is_empty() && began.elapsed() < GRACE_PERIOD {
             tokio::time::sleep(END_POLL).await;
-            left = with_variable(&self.assignment());
+            left = self.running().await;
         }
         send_to_all(&left, Signal::KILL);
+    }
+
+    /// Returns the processes that have the variable.
+    async fn running(&self) -> Vec<u32> {
+        let found = with_variable(&self.assignment());
+        if !found.is_empty() {
+            return found;
+        }
+
+        // While a process starts a program, its environment reads as empty.
+        tokio::time::sleep(END_POLL).await;
+        with_variable(&self.assignment())
     }
 
     fn assignment(&self) -> String {
