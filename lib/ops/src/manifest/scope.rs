@@ -73,16 +73,19 @@ impl Scope {
         self.includes(object) && !any_matches(&self.excepted, object)
     }
 
-    /// Returns true if the object may be deleted. The internal topic of an application needs a selector that asks for it, such
-    /// as its name or `*-changelog`.
+    /// Returns true if the object may be deleted.
     pub fn may_prune(&self, object: &Object) -> bool {
+        self.manages(object) && !self.spares(object)
+    }
+
+    /// Returns true for the internal topic of an application, unless a selector asks for it, such as its name or `*-changelog`.
+    pub(crate) fn spares(&self, object: &Object) -> bool {
         let is_internal = |name: &str| application_of(name).is_some();
         let asks_for_it = |selector: &Selector| {
             selector.0.get("name").is_some_and(|name| is_internal(name)) && selector.matches(object)
         };
-        let is_spared = matches!(object, Object::Topic(name) if is_internal(name))
-            && !self.included.get(&Section::Topics).into_iter().flatten().any(asks_for_it);
-        self.manages(object) && !is_spared
+        matches!(object, Object::Topic(name) if is_internal(name))
+            && !self.included.get(&Section::Topics).into_iter().flatten().any(asks_for_it)
     }
 
     /// Returns true if the object is in the scope, and belongs neither to Kafka nor to an operator.

@@ -16,6 +16,7 @@ use kr_kafka::acl::Acl;
 use kr_kafka::configs::is_same_value;
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_maps::CollectMap;
+use kr_text::list::first_few;
 
 pub use self::change::{Action, Change, Difference, Stage};
 use crate::finding::Finding;
@@ -25,6 +26,9 @@ use crate::manifest::scope::Scope;
 
 /// Kafka's default number of iterations for a SCRAM credential.
 pub const DEFAULT_ITERATIONS: i32 = 4096;
+
+/// Number of spared topics that a note names.
+const SPARED_SHOWN: usize = 3;
 
 /// Known state of a cluster.
 #[derive(Clone, Debug, Default)]
@@ -142,8 +146,27 @@ impl Planner<'_> {
                 None => self.plan.changes.push(change),
             }
         }
-        for (name, topic) in actual.iter().filter(|(name, _)| !wanted.contains_key(*name)) {
+
+        let undeclared = actual.iter().filter(|(name, _)| !wanted.contains_key(*name));
+        for (name, topic) in undeclared.clone() {
             self.prune(Change::DeleteTopic { name: name.clone(), topic: topic.clone() });
+        }
+        if self.options.prune {
+            self.note_spared(undeclared.map(|(name, _)| name));
+        }
+    }
+
+    /// Notes the undeclared topics in the scope that only their names protect from pruning.
+    fn note_spared<'n>(&mut self, undeclared: impl Iterator<Item = &'n String>) {
+        let is_spared = |name: &&String| {
+            let topic = Object::Topic((*name).clone());
+            self.scope.manages(&topic) && self.scope.spares(&topic)
+        };
+        let names = first_few(undeclared.filter(is_spared), SPARED_SHOWN);
+        if !names.is_empty() {
+            let text = format!("topics that may hold the state of an application are not pruned: {names}");
+            let hint = "to prune one, list its name under scope.topics";
+            self.plan.scope_findings.push(Finding::note(text).hint(hint));
         }
     }
 

@@ -24,6 +24,22 @@ fn lines(changes: &[Change]) -> Vec<String> {
 }
 
 #[test]
+fn spared_state_of_an_application_is_named_unless_the_scope_decides_about_it() {
+    let actual = cluster("topics: [{name: old, configs: {}}, {name: product-changelog, configs: {}}]");
+    let planned = |scope: &str, options| {
+        let plan = plan(&manifest(&format!("scope: {{{scope}}}\ntopics: []")), &actual, options);
+        (plan.changes.len(), Vec::from_iter(plan.scope_findings.into_iter().map(|finding| finding.text)))
+    };
+
+    let note = "topics that may hold the state of an application are not pruned: product-changelog";
+    assert_eq!(planned("topics: '*'", PRUNE), (1, vec![note.to_owned()]));
+    assert_eq!(planned("topics: '*'", PlanOptions::default()), (0, vec![]));
+    assert_eq!(planned("topics: ['*', product-changelog]", PRUNE), (2, vec![]));
+    assert_eq!(planned("topics: '*', except: {topics: '*-changelog'}", PRUNE), (1, vec![]));
+    assert_eq!(planned("topics: old", PRUNE), (1, vec![]));
+}
+
+#[test]
 fn grants_come_before_revocations() {
     let wanted = manifest(
         "scope: {topics: '*', acls: '*', users: '*'}\ntopics: [{name: new}]\nusers: [{name: new}]\n\
