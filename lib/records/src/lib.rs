@@ -14,6 +14,7 @@
 //!   [`headers`] knows the headers that are binary numbers.
 
 pub mod analysis;
+mod binary;
 pub mod columns;
 pub mod console;
 pub mod decode;

@@ -17,6 +17,7 @@ use super::number;
 use super::parse::{Comparison, Constant, Expr, Operand, parse};
 use super::text::TextTest;
 use super::typed_json::TypedJson;
+use crate::binary::is_binary;
 use crate::schemas::{DecodedRecord, Fields, Outcome, RecordField, has_undecoded_key};
 
 /// Condition for records.
@@ -169,12 +170,6 @@ fn is_key_path(operand: &Operand) -> bool {
 
 fn is_value_path(operand: &Operand) -> bool {
     matches!(operand, Operand::ValuePath(_))
-}
-
-/// Returns true for data that is neither JSON nor other text. Only the start of JSON is examined, to save time.
-fn is_binary(data: &[u8]) -> bool {
-    let is_control = |byte: &u8| *byte < b' ' && !byte.is_ascii_whitespace();
-    !data.starts_with(b"{\"") && (data.iter().any(is_control) || str::from_utf8(data).is_err())
 }
 
 fn is_content(operand: &Operand) -> bool {

@@ -13,6 +13,7 @@ use kr_schema::{Format, Frame, FrameError, JsonStyle, Message, Schema, SchemaId}
 
 use super::decoded::{DecodedRecord, Fields, Outcome, RecordField};
 use super::fixed::{FixedDecoder, FixedSchema};
+use crate::binary::{is_binary, starts_like_binary};
 use crate::decode::TOPICS;
 use crate::number::NumberType;
 
@@ -367,7 +368,7 @@ impl RecordDecoder {
             Err(FrameError::Absent) if last_header(record, APICURIO_HEADERS[field]).is_some() => {
                 return Err("the schema id is in a header of Apicurio 2, which is not supported".to_owned());
             }
-            Err(FrameError::Absent) if !expects_schema || is_text(data) => return Ok(Outcome::Stored),
+            Err(FrameError::Absent) if !expects_schema || !is_binary(data) => return Ok(Outcome::Stored),
             Err(error @ FrameError::Absent) => {
                 self.unknown_binary.get_or_insert_with(|| Arc::clone(record.topic));
                 error.to_string()
@@ -434,15 +435,4 @@ fn last_header<'a>(record: &RecordRef<'a>, name: &str) -> Option<&'a [u8]> {
 /// Returns true for Kafka's internal topics, whose keys and values start with a version that looks like a frame.
 fn is_internal(record: &RecordRef<'_>) -> bool {
     record.topic.starts_with("__") && TOPICS.contains(&&**record.topic)
-}
-
-/// Returns true if data starts with a control character that text does not have. Protobuf and Avro mostly do, and the test
-/// costs plain reading nothing.
-fn starts_like_binary(data: &[u8]) -> bool {
-    const ESCAPE: u8 = 0x1b;
-    data.iter().take(2).any(|byte| *byte < b' ' && *byte != ESCAPE && !byte.is_ascii_whitespace())
-}
-
-fn is_text(data: &[u8]) -> bool {
-    !data.contains(&0) && std::str::from_utf8(data).is_ok()
 }
