@@ -51,7 +51,7 @@ pub struct Verdict {
     pub findings: Vec<Finding>,
     /// Checks whose input was not given.
     pub skipped: Vec<Skipped>,
-    /// ZooKeeper nodes that the client had no permission to read.
+    /// ZooKeeper nodes that the client had no permission to read, unless no check needs ZooKeeper.
     pub unread: Vec<String>,
     /// True if the files of all phases were judged.
     pub has_all_phases: bool,
@@ -106,12 +106,10 @@ impl Verdict {
 
     /// Runs the given checks and applies the waivers.
     pub fn of_checks(facts: &Facts<'_>, checks: impl Iterator<Item = &'static Check>) -> Self {
-        let unread = facts.zookeeper.iter().flat_map(|(tree, _)| tree.unreadable()).cloned().collect();
-        let mut verdict = Self { unread, ..Self::default() };
+        let checks = Vec::from_iter(checks);
+        let mut verdict = Self { unread: unread_znodes(facts, &checks), ..Self::default() };
         let threads = facts.zookeeper.map_or(1, |(tree, _)| parallel::threads_for(tree));
-        for (check, answer) in
-            parallel::map(threads, &Vec::from_iter(checks), |check| (*check, check.rule.run(facts)))
-        {
+        for (check, answer) in parallel::map(threads, &checks, |check| (*check, check.rule.run(facts))) {
             match answer {
                 Answer::Missing(missing) => verdict.skipped.push(Skipped { check, missing }),
                 Answer::Checked(symptoms) => verdict.findings.extend(symptoms.into_iter().map(|symptom| {
@@ -139,6 +137,7 @@ impl Verdict {
         }
 
         let mut verdict = judge(&[Stage::Controllers, Stage::Migrate], |check| !compares_phases(check));
+        verdict.unread = unread_znodes(facts, checks);
         verdict.add(judge(&Stage::ALL, compares_phases).findings.into_iter());
 
         let later_phases = LATER_STAGES
@@ -275,6 +274,15 @@ impl Verdict {
     pub fn is_waived(&self, check: &str) -> bool {
         let mut of_check = self.findings.iter().filter(|finding| finding.check.id == check).peekable();
         of_check.peek().is_some() && of_check.all(|finding| finding.waived.is_some())
+    }
+}
+
+/// Returns the nodes that the client may not read, if one of the checks needs ZooKeeper.
+fn unread_znodes(facts: &Facts<'_>, checks: &[&'static Check]) -> Vec<String> {
+    let is_needed = checks.iter().any(|check| check.rule.needs.contains(&Input::ZooKeeper));
+    match facts.zookeeper {
+        Some((tree, _)) if is_needed => tree.unreadable().iter().cloned().collect(),
+        _ => Vec::new(),
     }
 }
 

@@ -147,6 +147,5 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     if verdict.reaching(threshold).next().is_some() {
         return Ok(Exit::CONDITION);
     }
-    let is_incomplete = report::unread_znode(&Vec::from_iter(args.selected()), &verdict).is_some();
-    Ok(if is_incomplete { Exit::FAILED } else { exit })
+    Ok(if verdict.unread.is_empty() { exit } else { Exit::FAILED })
 }

@@ -93,10 +93,9 @@ pub(super) fn write_checks(
         return Ok(());
     }
 
-    let checks = Vec::from_iter(checks);
-    let unknown = unread_znode(&checks, verdict).map(|path| format!("UNKNOWN: no permission to read {path}"));
+    let unknown = verdict.unread.first().map(|path| format!("UNKNOWN: no permission to read {path}"));
     let stop = stop.or(unknown.as_deref());
-    let results = CheckResult::all(checks.into_iter(), verdict);
+    let results = CheckResult::all(checks, verdict);
     targets.iter().try_for_each(|target| {
         target.write(&if target.form == Form::Junit {
             junit(&results, fail_on, stop)
@@ -104,12 +103,6 @@ pub(super) fn write_checks(
             markdown(&results, stop)
         })
     })
-}
-
-/// Returns a znode that one of these checks may need, but that was not read.
-pub(super) fn unread_znode<'a>(checks: &[&'static Check], verdict: &'a Verdict) -> Option<&'a String> {
-    let needs_zookeeper = checks.iter().any(|check| check.rule.needs.contains(&Input::ZooKeeper));
-    if needs_zookeeper { verdict.unread.first() } else { None }
 }
 
 /// Check with its findings.
