@@ -5,6 +5,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 use kr_test_support::fake::FakeCluster;
+use kr_wire::api::ApiKey;
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::pty::{Terminal, trimmed};
@@ -429,6 +430,50 @@ fn ctx_returns_to_the_first_context_only_while_its_rules_are_the_same() {
     terminal.write(":ctx mine\r");
 
     terminal.wait_text("has changed");
+}
+
+#[test]
+fn rule_that_a_context_gets_while_its_dialog_is_open_stops_the_change() {
+    let (cluster, home) = (cluster(), tempfile::tempdir().unwrap());
+    let config = format!("[contexts.mine]\nbootstrap_servers = \"{}\"\n", cluster.bootstrap()[0]);
+    let file = home.path().join(".config/kr/config.toml");
+    std::fs::create_dir_all(home.path().join(".config/kr")).unwrap();
+    std::fs::write(&file, &config).unwrap();
+    let terminal = Terminal::start_at(home, env!("CARGO_BIN_EXE_kr"), &["tui", "-c", "mine"], &[]);
+    terminal.wait_text("LIVE");
+    terminal.write("4");
+    terminal.wait_text("orders");
+    terminal.write(&create_topic_keys("late"));
+    terminal.wait_text("y sends it");
+
+    std::fs::write(&file, config + "read_only = true\n").unwrap();
+    terminal.write("y");
+
+    terminal.wait_text("read-only");
+    assert!(!cluster.state().topics.contains_key("late"));
+}
+
+#[test]
+fn ctx_does_not_send_the_credentials_in_variables_to_another_cluster() {
+    let (first, second, home) = (cluster(), FakeCluster::start(1), tempfile::tempdir().unwrap());
+    let config = format!("[contexts.other]\nbootstrap_servers = \"{}\"\n", second.bootstrap()[0]);
+    std::fs::create_dir_all(home.path().join(".config/kr")).unwrap();
+    std::fs::write(home.path().join(".config/kr/config.toml"), config).unwrap();
+    let login = [
+        ("KR_SECURITY_PROTOCOL", "SASL_PLAINTEXT"),
+        ("KR_SASL_MECHANISM", "PLAIN"),
+        ("KR_SASL_USERNAME", "ops"),
+        ("KR_SASL_PASSWORD", "of-the-first"),
+    ];
+    let arguments = ["tui", "-b", &first.bootstrap()[0]];
+    let terminal = Terminal::start_at(home, env!("CARGO_BIN_EXE_kr"), &arguments, &login);
+    terminal.wait_text("SASL");
+
+    terminal.write(":ctx other\r");
+
+    // The fake cluster has no SASL, so it answers only a client without these credentials.
+    terminal.wait_text("$ kr -c other ");
+    assert_eq!(second.count(ApiKey::SaslHandshake as i16), 0);
 }
 
 #[test]

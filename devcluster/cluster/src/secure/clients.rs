@@ -313,3 +313,29 @@ pub fn admin_options(cluster_dir: &ClusterDir, state: &State) -> Result<Options,
     }
     Ok(options)
 }
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn listed_variables_are_those_of_all_modes() {
+        let login = |mode| Login {
+            dir: SecurityDir::of(&ClusterDir::of(Path::new("data"), "test")),
+            mode,
+            name: ADMIN.to_owned(),
+            bootstrap: String::new(),
+            token_url: String::new(),
+            registry_url: Some(String::new()),
+            password: Some(Secret::new("secret".to_owned())),
+        };
+        let modes =
+            [SecureMode::Tls, SecureMode::Mtls, SecureMode::Plain, SecureMode::Scram, SecureMode::Oauth];
+
+        let names = modes.into_iter().flat_map(|mode| login(mode).variables()).map(|(name, _)| name);
+
+        assert_eq!(BTreeSet::from_iter(names), BTreeSet::from(Login::VARIABLES));
+    }
+}
