@@ -10,7 +10,7 @@ use kr_text::shell::word;
 use super::expected_cluster::dev_cluster_at;
 use super::precedence::{BROKER_VARIABLES, CONTEXT_VARIABLE};
 use super::servers::{is_on_remote_host_of, overlap};
-use super::{Config, Property, ValueSource, dev_login, split};
+use super::{Config, ContextEntry, Property, ValueSource, dev_login, split};
 use crate::args::GlobalArgs;
 use crate::process::environment::Environment;
 
@@ -49,14 +49,19 @@ impl Config {
         }
     }
 
+    /// Returns the brokers and the context that variables name.
+    fn clusters_of_shell(&self, environment: &Environment) -> (Option<Vec<String>>, Option<&ContextEntry>) {
+        let brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name)).map(split);
+        (brokers, environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name)))
+    }
+
     /// Returns true if the command line and the variables name different clusters.
     fn overrules_cluster_of_shell(&self, global: &GlobalArgs, environment: &Environment) -> bool {
-        let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name)).map(split);
+        let (of_brokers, context) = self.clusters_of_shell(environment);
         if self.context.is_none() {
             return of_brokers.is_some_and(|servers| !overlap(&servers, &self.bootstrap.value));
         }
 
-        let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
         let of_shell = of_brokers.or_else(|| context.map(|entry| entry.bootstrap_servers.clone()));
         global.context.is_some() && of_shell.is_some_and(|servers| !self.has_context_with(&servers))
     }
@@ -81,10 +86,9 @@ impl Config {
 
     /// Returns true if the credentials in variables are meant for the selected brokers or controllers.
     fn may_use_variables(&self, global: &GlobalArgs, environment: &Environment) -> bool {
+        let (of_brokers, context) = self.clusters_of_shell(environment);
         // A dev cluster takes no password from variables, so they do not belong to it.
-        let of_brokers = BROKER_VARIABLES.into_iter().find_map(|name| environment.var(name)).map(split);
         let of_brokers = of_brokers.filter(|servers| dev_cluster_at(servers, environment).is_none());
-        let context = environment.var(CONTEXT_VARIABLE).and_then(|name| self.store.contexts.get(name));
         let of_context = context.filter(|entry| !entry.is_dev()).map(|entry| &entry.bootstrap_servers);
         let owners: Vec<&Vec<String>> = of_brokers.iter().chain(of_context).collect();
 

@@ -88,7 +88,8 @@ fn contradiction(reason: String) -> Doubt {
 
 fn of_overruled_property(config: &Config, Property { key, value }: &Property) -> Option<Doubt> {
     let server = all_servers().find(|server| property_of(*server) == key)?;
-    let is_comparable = value.source == ValueSource::Flag("-X") && !value.value.contains(PROVIDER_VARIABLE);
+    let is_comparable =
+        value.source == ValueSource::PROPERTY_OPTION && !value.value.contains(PROVIDER_VARIABLE);
     let is_overruled = is_comparable && !is_selected(config, server, &value.value);
     is_overruled.then(|| contradiction(format!("-X {key} names another server")))
 }

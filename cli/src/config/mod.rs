@@ -99,6 +99,9 @@ pub enum ValueSource {
 }
 
 impl ValueSource {
+    /// Option that sets any client property.
+    const PROPERTY_OPTION: Self = Self::Flag("-X");
+
     /// Returns true for a built-in default.
     pub fn is_default(&self) -> bool {
         *self == Self::Default
@@ -275,7 +278,7 @@ impl Config {
                     self.named_by_properties.as_ref().filter(|other| other.source.is_of_command_line());
                 (&self.bootstrap.value, of_line)
             }
-            ValueSource::File(_) | ValueSource::Variable(_) | ValueSource::Flag("-X") => {
+            ValueSource::File(_) | ValueSource::Variable(_) | &ValueSource::PROPERTY_OPTION => {
                 (&self.store.contexts[name].bootstrap_servers, Some(&self.bootstrap))
             }
             ValueSource::Flag(_) | ValueSource::Default => return Ok(()),

@@ -458,7 +458,8 @@ impl Layers<'_> {
                     "use a reference: {key}=env:NAME, {key}=file:PATH, {key}=cmd:COMMAND, {key}=keyring:SERVICE/USER or {key}=prompt:, or use --sasl-password-stdin"
                 )));
             }
-            properties.push(Property { key, value: SourcedValue { value, source: ValueSource::Flag("-X") } });
+            properties
+                .push(Property { key, value: SourcedValue { value, source: ValueSource::PROPERTY_OPTION } });
         }
 
         properties.extend(tunnel::properties_of_options(self.global)?);

@@ -133,6 +133,7 @@ fn page() -> String {
         "# Apache Kafka's tools and `kr`\n\n\
          The `kr` command for each flag of Apache Kafka's tools: {supported} flags have one, and {} are not supported or not needed.\n\
          `kr` also [runs the common scripts](command-line.md#kafkas-scripts) itself. VALUE is the value of the flag.\n\
+         A negative number or a regular expression may need another form; see the `--help` of the command.\n\
          `.ci/refresh` generates this page from `parity.tsv`.\n\n\
          Unless a table lists them, these flags are the same in `kr`:\n{}.\n",
         rows.len() - supported,

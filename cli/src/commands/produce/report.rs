@@ -191,13 +191,14 @@ async fn record_report(deliveries: &Deliveries, mut limits: Option<SizeLimits>) 
         failures.push(failure(record, limits.as_mut()).await);
     }
     let kind = common_kind(deliveries);
-    for (origins, outcome) in [
-        (&deliveries.more_unwritten, "were not written"),
-        (&deliveries.more_unconfirmed, "may have been written"),
+    for (origins, [of_one, of_several]) in [
+        (&deliveries.more_unwritten, ["was not written", "were not written"]),
+        (&deliveries.more_unconfirmed, ["may have been written"; 2]),
     ] {
         if origins.count() > 0 {
-            let more = if deliveries.failures.is_empty() { "" } else { " more" };
-            let message = format!("{}{more} records {outcome}: {origins}", origins.count());
+            let noun = if deliveries.failures.is_empty() { "record" } else { "more record" };
+            let outcome = if origins.count() == 1 { of_one } else { of_several };
+            let message = format!("{} {outcome}: {origins}", counted(origins.count(), noun));
             failures.push(Failure { kind, ..Failure::new("MORE", "", message) });
         }
     }

@@ -248,7 +248,11 @@ pub(super) fn lost_state(topic: &str) -> Option<Finding> {
 
 /// Returns a mistake for a topic whose owner works only if it keeps its partitions and all its records.
 pub(super) fn broken_layout(topic: &str) -> Option<Finding> {
-    let owner = system_owner(topic).filter(|_| [SCHEMAS, REMOTE_LOG_METADATA].contains(&topic))?;
+    if ![SCHEMAS, REMOTE_LOG_METADATA].contains(&topic) {
+        return None;
+    }
+
+    let owner = system_owner(topic)?;
     let text = format!("{owner} needs \"{topic}\" to keep its number of partitions and its old records");
     Some(Finding::mistake(Mistake::SystemTopic, text).hint("leave this topic out"))
 }
@@ -261,14 +265,14 @@ fn swept_along(selected: &BTreeSet<&str>) -> Vec<Finding> {
     }
 
     let mistake = |topic: &&str| {
-        let owner = system_owner(topic).filter(|_| !is_internal(topic))?;
+        let owner = system_owner(topic)?;
         let text = format!("the selected topics include \"{topic}\", in which {owner} keeps its data");
         Some(
             Finding::mistake(Mistake::SystemTopic, text)
                 .hint("leave it out, or change it with a command of its own"),
         )
     };
-    selected.iter().filter_map(mistake).collect()
+    selected.iter().filter(|topic| !is_internal(topic)).filter_map(mistake).collect()
 }
 
 fn lost_definition(topic: &str, state: &State) -> Option<Finding> {

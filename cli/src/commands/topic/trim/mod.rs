@@ -108,11 +108,13 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     let client = context.client().await?;
     // Later requests may update the metadata, also from a broker of another cluster.
     let topic_ids = client.view().topics().map(|topic| (topic.name.clone(), topic.id)).collect_map();
+
     report.items = preview(&client, &targets, &mut report.failures).await;
     if args.to.is_some() {
         refuse_foreign_offset(&report)?;
     }
     refuse_compacted(&client, &mut report).await;
+
     let trim = |row: &TrimRow| Trim {
         partition: row.topic_partition(),
         topic_id: topic_ids.get(&row.topic).copied().flatten(),
@@ -122,6 +124,7 @@ pub async fn run(args: &TrimArgs, context: &mut Context) -> Result<Exit, CliErro
     };
     let trims = report.items.iter().filter(|row| !row.is_idle()).map(trim).collect();
     let reviewed = ChangeRun::review(context, Change::TrimPartitions(trims).into(), args.change).await?;
+
     reviewed
         .send(context, &mut report, |report, sent| {
             report.items.retain(|row| sent.is_made(&kr_ops::send::Target::Partition(row.topic_partition())));

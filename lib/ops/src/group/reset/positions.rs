@@ -14,6 +14,7 @@ use crate::error::{Kind, OpsError};
 use crate::group::changeable::ChangeableGroup;
 use crate::group::topics::{self, TopicChoice};
 use crate::report::{Failure, successes};
+use crate::topic::measure;
 
 /// New position of a group.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -247,16 +248,9 @@ async fn add_other_partitions(
     let topics = described.into_iter().filter_map(|(name, topic)| Some((name, topic.ok()?))).collect_map();
 
     for partitions in by_group.values_mut() {
-        let mut all = BTreeSet::from_iter(partitions.iter().cloned());
         let own_topics = BTreeSet::from_iter(partitions.iter().map(|partition| &*partition.topic));
-        for topic in own_topics.into_iter().filter_map(|name| topics.get(name)) {
-            all.extend(
-                topic
-                    .partitions
-                    .iter()
-                    .map(|partition| TopicPartition::new(topic.name.as_str(), partition.id)),
-            );
-        }
+        let of_topics = measure::all_partitions(own_topics.into_iter().filter_map(|name| topics.get(name)));
+        let all = BTreeSet::from_iter(partitions.drain(..).chain(of_topics));
         *partitions = all.into_iter().collect();
     }
     Ok(())
