@@ -92,6 +92,7 @@ impl Diagnosis {
         let mut entries = Vec::new();
         for cause in &self.causes {
             let mut entry = DiagnosisEntry::from_cause(cause);
+            entry.needs_attention |= fail_on.rejects(cause.severity);
             for finding in self.findings.iter().filter(|finding| explains(cause, finding)) {
                 entry.needs_attention |= fail_on.rejects(finding.severity());
                 if lists_findings {
