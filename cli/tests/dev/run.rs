@@ -93,7 +93,7 @@ fn exit_codes_follow_shell_conventions() {
     assert_eq!(without_separator.status.code(), Some(9), "{without_separator:?}");
     let (attached, message) = user.fails(&["dev", "run", "-n1", "--", "true"]);
     assert_eq!(attached, 2);
-    assert!(message.contains("hint: put `--` before the command: `kr dev run -n 1 -- COMMAND`"), "{message}");
+    assert!(message.contains("hint: a line has the form `kr dev run -n 1 -- COMMAND`"), "{message}");
     let (missing, message) = code(&["no-such-program"]);
     assert_eq!(missing, Some(127));
     assert!(message.starts_with("error: cannot run no-such-program: "), "{message}");

@@ -89,7 +89,9 @@ fn refuse_option(command: &[OsString]) -> Result<(), CliError> {
         Some(program) if program.starts_with('-') => {
             let error =
                 CliError::usage(format!("{program} is neither a command nor an option of `kr dev run`"));
-            Err(error.hint("put `--` before the command: `kr dev run -n 1 -- COMMAND`"))
+            Err(error
+                .hint("list the options with `kr dev run --help`")
+                .hint("a line has the form `kr dev run -n 1 -- COMMAND`"))
         }
         _ => Ok(()),
     }
