@@ -412,6 +412,8 @@ pub struct CopiedTopic {
     pub name: String,
     /// Upper bound of the records.
     pub offsets: u64,
+    /// True if the copy creates the topic.
+    pub is_new: bool,
     /// True if the topic has records from elsewhere.
     pub has_other_records: bool,
     /// Timestamp of the oldest record to copy, if it is known.

@@ -134,7 +134,7 @@ async fn of_cluster(
         let matched_schemas_topic = topics.extract_if(.., |topic| topic.name == SCHEMAS_TOPIC).count() > 0;
         if matched_schemas_topic {
             context.status(format!(
-                "left out {SCHEMAS_TOPIC}: schemas are copied only through a configured registry"
+                "left out {SCHEMAS_TOPIC}: schemas are copied from the registry, not from its topic"
             ));
         }
         warn_of_cluster_state(topics.iter().map(|topic| &topic.name), context);

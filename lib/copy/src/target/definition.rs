@@ -99,6 +99,7 @@ impl ClusterCopy {
         // One command sets them all, because the end of compaction without a longer retention would delete records.
         let raise = set_config_command(name, &needed);
 
+        let of_source = &self.source.contents.topics[source].effective_configs;
         let mut found = Vec::new();
         for (key, value) in &wanted {
             let Some(own) = actual.get(key) else { continue };
@@ -115,7 +116,7 @@ impl ClusterCopy {
                 found.push(Difference::Loss(topic_difference(name, &text).hint(hint)));
             } else if !is_same_value(own, value)
                 && !self.is_higher_default(source, key, &actual, &wanted)
-                && !would_delete_earlier(key, value, &actual, &wanted)
+                && !would_delete_earlier(key, value, &actual, of_source)
             {
                 let set = set_config_command(name, &TopicConfigs::from([(key.clone(), value.clone())]));
                 let hint = format!("leave the config out with {exclude}, or run `{set}`");
@@ -142,8 +143,8 @@ impl ClusterCopy {
 }
 
 /// Returns true if the target would keep less than its source with the source's value, because their cleanup policies differ.
-fn would_delete_earlier(key: &str, value: &str, actual: &TopicConfigs, wanted: &TopicConfigs) -> bool {
+fn would_delete_earlier(key: &str, value: &str, actual: &TopicConfigs, source: &TopicConfigs) -> bool {
     let mut changed = actual.clone();
     changed.insert(key.to_owned(), value.to_owned());
-    configs_to_keep_as_much(&changed, wanted).contains_key(key)
+    configs_to_keep_as_much(&changed, source).contains_key(key)
 }

@@ -277,6 +277,7 @@ impl ClusterCopy {
         let mut copied = CopiedTopic {
             name: topic.name.clone(),
             offsets: left.clone().map(|(_, range)| length(range)).sum(),
+            is_new: topic.new.is_some(),
             has_other_records: topic.has_other_records,
             oldest_ms: if topic.is_continued { None } else { described.oldest_timestamp },
             newest_ms: None,

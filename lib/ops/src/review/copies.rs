@@ -7,7 +7,7 @@ use kr_text::size::human_bytes;
 
 use super::verdict::{Review, Risk, Step};
 use crate::change::{CopiedTopic, PartitionCounts, RecordCopy, SkippedRecords, SupersededSchema};
-use crate::finding::{Finding, Loss};
+use crate::finding::{Finding, Loss, Mistake};
 use crate::topic::retention::{COMPACTION_DELAYS, Retention, TopicConfigs, UNLIMITED, has_policy, limit};
 
 /// Configs that decide which records a topic accepts and keeps.
@@ -115,6 +115,15 @@ fn is_overdue_as_a_whole(topic: &CopiedTopic, now_ms: i64) -> bool {
         && topic.newest_ms.is_some_and(|ms| retention.is_overdue(ms, now_ms))
 }
 
+/// Returns true if an existing target would at once delete a record that its source keeps. A new topic has the retention of its
+/// source, or the one that the user has asked for.
+fn expires_kept_records(topic: &CopiedTopic, now_ms: i64) -> bool {
+    let Some(oldest_ms) = topic.oldest_ms else { return false };
+    let is_kept =
+        source_limit(topic, "retention.ms").is_some_and(|ms| now_ms.saturating_sub(oldest_ms) <= ms);
+    !topic.is_new && is_kept && loss_by_age(&topic.target_configs, oldest_ms, now_ms).is_some()
+}
+
 fn replaces_timestamps(configs: &TopicConfigs) -> bool {
     configs.get("message.timestamp.type").is_some_and(|kind| kind == "LogAppendTime")
 }
@@ -144,7 +153,14 @@ fn losses_of(topic: &CopiedTopic, now_ms: i64) -> Vec<Finding> {
     };
     let finding = |loss: &ConfigEffect| {
         let text = loss.describe(name, target_configs);
-        if keeps_as_long(loss) { Finding::note(text) } else { Finding::consequence(Loss::Records, text) }
+        if loss.key == "retention.ms" && expires_kept_records(topic, now_ms) {
+            Finding::mistake(Mistake::ExpiredRecord, text)
+                .hint("raise the retention of the target, or copy only newer records with --offset TIME")
+        } else if keeps_as_long(loss) {
+            Finding::note(text)
+        } else {
+            Finding::consequence(Loss::Records, text)
+        }
     };
     let mut findings: Vec<Finding> = losses.iter().map(finding).collect();
     findings.extend(topic.misplaced_keys.map(|counts| misplaced_keys(name, counts)));
@@ -299,6 +315,7 @@ mod tests {
         let topic = CopiedTopic {
             name: "t".to_owned(),
             offsets: 1,
+            is_new: false,
             has_other_records: false,
             oldest_ms: Some(8 * DAY),
             newest_ms: None,
@@ -330,7 +347,7 @@ mod tests {
 
     #[test]
     fn overdue_records_of_a_backup_are_a_loss_only_if_the_source_would_keep_them_or_none_stays() {
-        let restore = |source_days: i64, newest_day: i64| {
+        let restore = |source_days: i64, newest_day: i64, is_new: bool| {
             let configs = |days: i64| {
                 [
                     ("cleanup.policy".to_owned(), "delete".to_owned()),
@@ -341,6 +358,7 @@ mod tests {
             let topic = CopiedTopic {
                 name: "t".to_owned(),
                 offsets: 1,
+                is_new,
                 has_other_records: false,
                 oldest_ms: Some(0),
                 newest_ms: Some(newest_day * DAY),
@@ -353,7 +371,10 @@ mod tests {
             losses_of(&topic, 10 * DAY)[0].kind.name()
         };
 
-        assert_eq!([restore(7, 9), restore(30, 9), restore(7, 1)], ["note", "consequence", "consequence"]);
+        let into_new = [restore(7, 9, true), restore(30, 9, true), restore(7, 1, true)];
+        assert_eq!(into_new, ["note", "consequence", "consequence"]);
+        let into_existing = [restore(7, 9, false), restore(8, 9, false), restore(30, 9, false)];
+        assert_eq!(into_existing, ["note", "consequence", "mistake"]);
     }
 
     #[test]
@@ -367,6 +388,7 @@ mod tests {
             let topic = CopiedTopic {
                 name: "t".to_owned(),
                 offsets: 1,
+                is_new: false,
                 has_other_records: false,
                 oldest_ms: Some(0),
                 newest_ms: None,
