@@ -283,10 +283,8 @@ async fn reassignments(
 
 async fn history(client: &Client, wanted: &Wanted, facts: &Facts) -> Fact<History> {
     match facts.quorum.as_ref() {
-        Some(quorum) if wanted.data.contains(&Data::Quorum) => {
-            kr_collect::history(client, quorum, &facts.topics, wanted.always_reads_log).await
-        }
-        _ => Fact::unread(),
+        Some(quorum) => kr_collect::history(client, quorum, &facts.topics, wanted.always_reads_log).await,
+        None => Fact::unread(),
     }
 }
 
