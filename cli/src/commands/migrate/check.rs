@@ -147,5 +147,7 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
     if verdict.reaching(threshold).next().is_some() {
         return Ok(Exit::CONDITION);
     }
-    Ok(if verdict.unread.is_empty() { exit } else { Exit::FAILED })
+    // The scripts of a folder ask for checks whose input exists only in some phases.
+    let has_run_none = inputs.folder.is_none() && selected > 0 && verdict.skipped.len() == selected;
+    Ok(if has_run_none || !verdict.unread.is_empty() { Exit::FAILED } else { exit })
 }
