@@ -91,9 +91,8 @@ fn exit_codes_follow_shell_conventions() {
     assert_eq!(code(&["sh", "-c", "kill -TERM $$"]).0, Some(143));
     let without_separator = user.kr(&["dev", "run", "-n", "1", "sh", "-c", "exit 9"]);
     assert_eq!(without_separator.status.code(), Some(9), "{without_separator:?}");
-    let (attached, message) = user.fails(&["dev", "run", "-n1", "--", "true"]);
-    assert_eq!(attached, 2);
-    assert!(message.contains("hint: a line has the form `kr dev run -n 1 -- COMMAND`"), "{message}");
+    user.done(&["dev", "run", "-n1", "--", "true"]);
+    assert_eq!(user.fails(&["dev", "run", "--no-such-option", "--", "true"]).0, 2);
     let (missing, message) = code(&["no-such-program"]);
     assert_eq!(missing, Some(127));
     assert!(message.starts_with("error: cannot run no-such-program: "), "{message}");

@@ -56,14 +56,13 @@ pub struct RunArgs {
     chaos: ChaosArgs,
 
     /// Command with its arguments
-    #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true, value_name = "COMMAND")]
+    #[arg(required = true, trailing_var_arg = true, value_name = "COMMAND")]
     #[arg(add = Names::FreeText)]
     command: Vec<OsString>,
 }
 
 /// Runs `kr dev run`. Returns the exit code of the command, or 128 plus the number of the signal that killed it.
 pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliError> {
-    refuse_option(&args.command)?;
     warn_of_visible_secrets(&args.shape.set, context);
     args.shape.resolve(context)?;
     let files = args.files.read(args.shape.snapshot.is_none(), context)?;
@@ -81,20 +80,6 @@ pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliEr
     // then there is none.
     let _ = forget_dev_context(&context.environment, context.global.config.as_deref(), &cluster.state().name);
     exit
-}
-
-/// Rejects an option in place of the command: an unknown option, or one with an attached value such as `-n1`.
-fn refuse_option(command: &[OsString]) -> Result<(), CliError> {
-    match command.first().map(|program| program.to_string_lossy()) {
-        Some(program) if program.starts_with('-') => {
-            let error =
-                CliError::usage(format!("{program} is neither a command nor an option of `kr dev run`"));
-            Err(error
-                .hint("list the options with `kr dev run --help`")
-                .hint("a line has the form `kr dev run -n 1 -- COMMAND`"))
-        }
-        _ => Ok(()),
-    }
 }
 
 /// Waits until the cluster is ready, applies the files, and runs the command, again after each restart by the chaos
