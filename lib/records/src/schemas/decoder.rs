@@ -13,7 +13,7 @@ use kr_schema::{Format, Frame, FrameError, JsonStyle, Message, Schema, SchemaId}
 
 use super::decoded::{DecodedRecord, Fields, Outcome, RecordField};
 use super::fixed::{FixedDecoder, FixedSchema};
-use crate::binary::{is_binary, starts_like_binary};
+use crate::binary::{may_be_text, starts_like_binary};
 use crate::decode::TOPICS;
 use crate::number::NumberType;
 
@@ -368,7 +368,7 @@ impl RecordDecoder {
             Err(FrameError::Absent) if last_header(record, APICURIO_HEADERS[field]).is_some() => {
                 return Err("the schema id is in a header of Apicurio 2, which is not supported".to_owned());
             }
-            Err(FrameError::Absent) if !expects_schema || !is_binary(data) => return Ok(Outcome::Stored),
+            Err(FrameError::Absent) if !expects_schema || may_be_text(data) => return Ok(Outcome::Stored),
             Err(error @ FrameError::Absent) => {
                 self.unknown_binary.get_or_insert_with(|| Arc::clone(record.topic));
                 error.to_string()
