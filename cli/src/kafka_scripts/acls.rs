@@ -76,7 +76,12 @@ pub(super) async fn run(call: &mut Call) -> Result<(), ScriptError> {
 fn resource_selection(options: &mut ScriptOptions, action: &str) -> Result<Vec<String>, CliError> {
     let mut selection = resources(options);
     if (options.has("producer") || options.has("consumer")) && !options.has("operation") {
-        // Kafka's script ignores the resources that the roles do not need.
+        let is_refused =
+            |option: &&String| *option == "--cluster" || option.starts_with("--transactional-id=");
+        if let Some(option) = selection.iter().find(is_refused).filter(|_| !options.has("producer")) {
+            return Err(options.unsupported(&format!("--consumer with {option}")));
+        }
+        // Kafka's script ignores the other resources that the roles do not need.
         selection.retain(|option| is_of_role(option, options));
     }
 
