@@ -282,10 +282,12 @@ async fn reassignments(
 }
 
 async fn history(client: &Client, wanted: &Wanted, facts: &Facts) -> Fact<History> {
-    match facts.quorum.as_ref() {
-        Some(quorum) => kr_collect::history(client, quorum, &facts.topics, wanted.always_reads_log).await,
-        None => Fact::unread(),
-    }
+    let Some(quorum) = facts.quorum.as_ref() else { return Fact::unread() };
+    let history = kr_collect::history(client, quorum, &facts.topics, wanted.always_reads_log).await;
+
+    // For other data, the history only tells a restart from a crash, so its absence is not worth a remark.
+    let is_dispensable = !wanted.data.contains(&Data::Quorum);
+    if is_dispensable && history.why_missing().is_some() { Fact::unread() } else { history }
 }
 
 async fn connectors(client: &Client, wanted: &Wanted, gaps: &mut Gaps) -> Fact<Arc<ConnectFacts>> {
