@@ -5985,7 +5985,7 @@ module completions {
 
   # Check the whole cluster for problems, and suggest fixes
   export extern "kr doctor" [
-    --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding has at least this severity; with "alarm", only for an alarm
+    --fail-on: string@"nu-complete kr doctor fail_on" # Exit with code 3 if a finding or cause has at least this severity; with "alarm", only for an alarm
     --only: string            # Only run these checks
     --all                     # Also show the notes, and every finding of each cause
     --list                    # List the checks without running them
