@@ -297,6 +297,10 @@ impl ClusterCopy {
             copied.newest_ms = stored.iter().filter_map(|stored| stored.newest_ms).max();
             copied.restored_bytes = stored.iter().map(|stored| stored.bytes as i64).max();
         }
+        // A comparison writes no record, however old.
+        if self.options.only_compares {
+            copied.oldest_ms = None;
+        }
         copied
     }
 

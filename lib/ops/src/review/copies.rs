@@ -115,13 +115,15 @@ fn is_overdue_as_a_whole(topic: &CopiedTopic, now_ms: i64) -> bool {
         && topic.newest_ms.is_some_and(|ms| retention.is_overdue(ms, now_ms))
 }
 
-/// Returns true if an existing target would at once delete a record that its source keeps. A new topic has the retention of its
-/// source, or the one that the user has asked for.
+/// Returns true if an existing target keeps less than its source, and would at once delete a record. A new topic has the
+/// retention of its source, or the one that the user has asked for.
 fn expires_kept_records(topic: &CopiedTopic, now_ms: i64) -> bool {
-    let Some(oldest_ms) = topic.oldest_ms else { return false };
-    let is_kept =
-        source_limit(topic, "retention.ms").is_some_and(|ms| now_ms.saturating_sub(oldest_ms) <= ms);
-    !topic.is_new && is_kept && loss_by_age(&topic.target_configs, oldest_ms, now_ms).is_some()
+    let key = "retention.ms";
+    let limits = limit(&topic.target_configs, key).zip(source_limit(topic, key));
+    let is_overdue = |oldest_ms| loss_by_age(&topic.target_configs, oldest_ms, now_ms).is_some();
+    !topic.is_new
+        && limits.is_some_and(|(target, source)| target < source)
+        && topic.oldest_ms.is_some_and(is_overdue)
 }
 
 fn replaces_timestamps(configs: &TopicConfigs) -> bool {
@@ -374,7 +376,7 @@ mod tests {
         let into_new = [restore(7, 9, true), restore(30, 9, true), restore(7, 1, true)];
         assert_eq!(into_new, ["note", "consequence", "consequence"]);
         let into_existing = [restore(7, 9, false), restore(8, 9, false), restore(30, 9, false)];
-        assert_eq!(into_existing, ["note", "consequence", "mistake"]);
+        assert_eq!(into_existing, ["note", "mistake", "mistake"]);
     }
 
     #[test]
