@@ -91,6 +91,7 @@ fn target_version_may_have_a_patch_version() {
 fn checks_without_input_are_reported() {
     let ran = migrate("check", "tokens", &["--only", "V03"]);
     assert_eq!(ran.code, 1, "{}", ran.page());
+    assert_eq!(migrate("check", "tokens", &["--only", "T01", "--skip", "T01"]).code, 1);
     for part in ["UNKNOWN: no selected check could run", "Not checked: the new controllers (--controllers"] {
         assert!(ran.stdout.contains(part), "{}", ran.page());
     }

@@ -148,6 +148,6 @@ pub async fn run(args: &CheckArgs, context: &mut Context) -> Result<Exit, CliErr
         return Ok(Exit::CONDITION);
     }
     // The scripts of a folder ask for checks whose input exists only in some phases.
-    let has_run_none = inputs.folder.is_none() && selected > 0 && verdict.skipped.len() == selected;
+    let has_run_none = inputs.folder.is_none() && verdict.skipped.len() == selected;
     Ok(if has_run_none || !verdict.unread.is_empty() { Exit::FAILED } else { exit })
 }
