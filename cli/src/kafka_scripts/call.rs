@@ -13,10 +13,9 @@ use kr_ops::report::{Failure, Report};
 use super::consent::Consent;
 use super::options::ScriptOptions;
 use crate::args::GlobalArgs;
-use crate::commands::Command;
+use crate::commands::{self, Command};
 use crate::config::{ValueSource, are_among, split};
 use crate::context::Context;
-use crate::context::program::NestedRun;
 use crate::context::taken_report::TakenReport;
 use crate::error::{CliError, Exit};
 use crate::output::Item;
@@ -58,8 +57,6 @@ pub(super) struct Call {
     pub(super) consent: Consent,
     /// True if the program has the name of the script, and false for `kr kafka-...`.
     pub(super) is_link: bool,
-    /// Runs a command of `kr`. With a direct call, the unit tests of the scripts would compile every command again.
-    pub(super) run_command: for<'a> fn(Command, &'a ArgMatches, &'a mut Context) -> NestedRun<'a>,
 }
 
 /// Returns true if no broker was reached, unless the reason is one such as an untrusted certificate.
@@ -146,7 +143,7 @@ impl Call {
         command: Command,
         matches: &ArgMatches,
     ) -> Result<(), ScriptError> {
-        match (self.run_command)(command, matches, &mut self.context).await? {
+        match Box::pin(commands::run_nested(command, matches, &mut self.context)).await? {
             Exit::DONE => Ok(()),
             Exit::INTERRUPTED => Err(CliError::new(Kind::Interrupted, "interrupted").into()),
             _ => Err(ScriptError::Reported(String::new())),

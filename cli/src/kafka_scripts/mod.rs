@@ -124,15 +124,7 @@ impl Invocation<'_> {
             Err(error) => return exit_code(context.report_error(&error)),
         };
         let consent = Consent::take(&mut options, self.is_link);
-        let mut call = Call {
-            options,
-            context,
-            consent,
-            is_link: self.is_link,
-            run_command: |command, matches, context| {
-                Box::pin(crate::commands::run_nested(command, matches, context))
-            },
-        };
+        let mut call = Call { options, context, consent, is_link: self.is_link };
         let outcome = match call.context.environment.new_runtime() {
             Ok(runtime) => {
                 let outcome = runtime.block_on(run(&mut call));
