@@ -167,7 +167,7 @@ impl Nights {
     pub(super) fn plant(&mut self, loss: Loss) -> Option<Transaction> {
         match loss {
             Loss::Missing => drop(self.clusters.done("topic trim orders -c new -p 0 --to offset:1 --yes")),
-            Loss::Foreign => self.clusters.send("orders -c new -p 0 -K =", "foreign=1"),
+            Loss::Foreign => self.clusters.send("orders -c new -p 0 -K = --binary", "foreign=1"),
             Loss::Doubled => drop(self.clusters.done("resend orders --record 0:0 -c new --yes")),
             Loss::Gap => {
                 self.write_orders("-p 0");
