@@ -120,7 +120,7 @@ def test_ctrl_c_ends_a_trace_a_consumer_and_the_cluster():
             kr("produce orders", input="first\n")
             press_ctrl_c(trace)
             assert "Produce" in trace.stdout.read()
-        with started("kr", "consume", "orders", "-F", "--from", "earliest", "--group", "billing", "--commit") as consumer:
+        with started("kr", "consume", "orders", "-F", "--offset", "start", "--group", "billing", "--commit") as consumer:
             read_until(consumer, "first")
             press_ctrl_c(consumer)
         assert "orders,0,1" in kr("offset export billing")
