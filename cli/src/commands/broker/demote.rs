@@ -5,7 +5,7 @@ use kr_client::admin::Listing;
 use kr_client::cluster_view::Topic;
 use kr_ops::reassign::ids;
 use kr_ops::reassign::order::demote;
-use kr_ops::reassign::plan::{Exclusions, PlanError, reused_brokers};
+use kr_ops::reassign::plan::{Exclusions, PlanError, promoted_brokers};
 use kr_ops::report::hidden_failure;
 use kr_ops::send::Target;
 use kr_text::list::comma_separated;
@@ -74,7 +74,7 @@ pub async fn run(args: &DemoteArgs, context: &mut Context) -> Result<Exit, CliEr
     failures.extend(client.hidden(Listing::Topics).await.as_ref().map(hidden_failure));
 
     let reorders = planned.iter().map(|(reorder, _)| reorder);
-    let caveats = reused_brokers(replica_lists(&topics), reorders, &exclusions.brokers);
+    let caveats = promoted_brokers(replica_lists(&topics), reorders, &exclusions.brokers);
 
     let intent = Intent {
         changes: Change::reorder_and_elect(&planned),

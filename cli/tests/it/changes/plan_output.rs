@@ -52,14 +52,11 @@ fn long_list_of_moves_appears_only_on_request() {
 }
 
 #[test]
-fn warning_about_an_empty_broker_names_the_option_that_keeps_it_empty() {
+fn move_onto_an_empty_broker_needs_no_warning() {
     let fixture = on_one_broker(6);
     for command in ["reassign plan drain 1", "reassign plan rebalance", "topic set-rf orders 2 --dry-run"] {
         let ran = fixture.line(command);
-        assert!(ran.stderr.contains("if they were drained, use --exclude-broker 2,3"), "{}", ran.page());
-
-        let ran = fixture.line(&format!("{command} --exclude-broker 3"));
-        assert!(ran.stderr.contains("broker 2 is empty and gets replicas"), "{}", ran.page());
+        assert!(ran.code == 0 && !ran.stderr.contains("empty"), "{}", ran.page());
     }
 }
 

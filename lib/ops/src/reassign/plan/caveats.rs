@@ -31,8 +31,6 @@ pub enum Caveat {
     UnknownRack(NodeId),
     /// So many partitions end on fewer racks than they had.
     FewerRacks(usize),
-    /// These brokers get replicas, although they have none and were not named.
-    FillsEmpty(BTreeSet<NodeId>),
     /// These brokers become preferred leaders, although they only follow and were not named.
     PromotesDemoted(BTreeSet<NodeId>),
     /// An excluded broker becomes a preferred leader, because the other replicas are dead or out of sync.
@@ -82,7 +80,6 @@ impl Caveat {
             | Self::DeadGiver(_)
             | Self::UnavailableTarget(_)
             | Self::UnknownRack(_)
-            | Self::FillsEmpty(_)
             | Self::PromotesDemoted(_)
             | Self::NotEmptied { .. }
             | Self::UnevenLeaders(_)
@@ -121,15 +118,6 @@ impl fmt::Display for Caveat {
                 "{} will be on fewer racks: no broker in another rack can take the replicas",
                 counted(partitions, "partition")
             ),
-            Self::FillsEmpty(ref ids) => {
-                let list = comma_separated(ids);
-                if ids.len() == 1 {
-                    write!(f, "broker {list} is empty and gets replicas; if it was drained")?;
-                } else {
-                    write!(f, "brokers {list} are empty and get replicas; if they were drained")?;
-                }
-                write!(f, ", use --exclude-broker {list}")
-            }
             Self::PromotesDemoted(ref ids) => {
                 let list = comma_separated(ids);
                 if ids.len() == 1 {
@@ -217,7 +205,7 @@ pub fn selection_warnings(scope: &Scope<'_>, moves: &[Move]) -> Vec<Caveat> {
     let request = scope.request;
     let lists = scope.partitions.iter().map(|partition| &partition.state.replicas[..]);
     let named = request.named_receivers() | &request.exclusions.brokers;
-    let mut caveats = reused_brokers(lists, moves.iter(), &named);
+    let mut caveats = Vec::from_iter(promoted_brokers(lists, moves.iter(), &named));
 
     for &id in &request.exclusions.brokers {
         if moves.iter().any(|one| one.to.first() == Some(&id) && !scope.may_lead(&one.from, id)) {
@@ -334,13 +322,13 @@ fn widest_spread(scope: &Scope<'_>, lists: &[Vec<NodeId>], among: &[BrokerIndex]
     widest
 }
 
-/// Returns warnings if the moves use brokers that look drained or demoted. Kafka records neither, so this is a guess from
+/// Returns a note if the moves promote brokers that look demoted. Kafka does not record that, so this is a guess from
 /// the replica `lists` of all partitions before the moves. The user has asked for the `named` brokers.
-pub fn reused_brokers<'a>(
+pub fn promoted_brokers<'a>(
     lists: impl Iterator<Item = &'a [NodeId]>,
     moves: impl Iterator<Item = &'a Move>,
     named: &BTreeSet<NodeId>,
-) -> Vec<Caveat> {
+) -> Option<Caveat> {
     let mut replica_counts = BTreeMap::<NodeId, usize>::new();
     let mut leaders = BTreeSet::new();
     for list in lists {
@@ -353,11 +341,8 @@ pub fn reused_brokers<'a>(
         }
     }
 
-    let mut empty = BTreeSet::new();
     let mut demoted = BTreeSet::new();
     for one in moves {
-        empty.extend(one.adding().filter(|id| !replica_counts.contains_key(id) && !named.contains(id)));
-
         let ([old, _, ..], [new, ..]) = (&one.from[..], &one.to[..]) else { continue };
         // With fewer replicas than the replication factor, its share is less than one leadership.
         let would_lead = replica_counts.get(new).is_some_and(|count| *count >= one.from.len());
@@ -366,12 +351,5 @@ pub fn reused_brokers<'a>(
         }
     }
 
-    let mut caveats = Vec::new();
-    if !empty.is_empty() {
-        caveats.push(Caveat::FillsEmpty(empty));
-    }
-    if !demoted.is_empty() {
-        caveats.push(Caveat::PromotesDemoted(demoted));
-    }
-    caveats
+    (!demoted.is_empty()).then_some(Caveat::PromotesDemoted(demoted))
 }

@@ -25,7 +25,7 @@ use kr_placement::layout::Layout;
 
 use self::scope::Scope;
 
-pub use caveats::{Caveat, Obstacle, reused_brokers};
+pub use caveats::{Caveat, Obstacle, promoted_brokers};
 pub use cluster::{PlanBroker, PlanCluster, PlanPartition};
 pub use exclusions::Exclusions;
 pub use file::{FileError, RequestedReplicas, read_assignments, read_file, write_assignment, write_file};

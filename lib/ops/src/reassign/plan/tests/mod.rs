@@ -31,11 +31,8 @@ fn moves(cluster: &PlanCluster, request: impl Into<PlanRequest>) -> Vec<Move> {
     plan(cluster, &request.into()).unwrap().moves
 }
 
-/// Returns the caveats without the one about empty brokers, which most examples have.
 fn caveats(cluster: &PlanCluster, request: impl Into<PlanRequest>) -> Vec<Caveat> {
-    let mut caveats = plan(cluster, &request.into()).unwrap().caveats;
-    caveats.retain(|caveat| !matches!(caveat, Caveat::FillsEmpty(_)));
-    caveats
+    plan(cluster, &request.into()).unwrap().caveats
 }
 
 /// Returns the cluster after the moves.

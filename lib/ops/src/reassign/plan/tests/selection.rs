@@ -17,13 +17,8 @@ fn three_brokers(partitions: &[&[i32]]) -> PlanCluster {
 }
 
 #[test]
-fn empty_broker_is_reported_unless_it_is_named_or_excluded() {
-    let cluster = grown_cluster(|_| 100);
-    let caveats = |request| plan(&cluster, &request).unwrap().caveats;
-
-    assert_eq!(caveats(Rebalance.into()), [Caveat::FillsEmpty(set(&[4]))]);
-    assert_eq!(caveats(PlanRequest { targets: set(&[4]), ..Rebalance.into() }), []);
-    assert_eq!(caveats(excluding(Rebalance, &[4], &[])), []);
+fn filling_an_empty_broker_needs_no_caveat() {
+    assert_eq!(caveats(&grown_cluster(|_| 100), Rebalance), []);
 }
 
 #[test]
