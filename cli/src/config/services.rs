@@ -2,7 +2,8 @@
 
 use kr_client::Options;
 use kr_client::options::properties;
-use kr_client::options::service::Service;
+use kr_client::options::service::{BasicSource, Service};
+use kr_kafka::secrets::has_secret_url;
 
 use super::client_options::set_property;
 use super::{
@@ -43,7 +44,7 @@ pub(super) fn is_same_url(one: &str, other: &str) -> bool {
 
 /// Returns true if a property alone is enough to select a login.
 fn selects_login(service: Service, key: &str) -> bool {
-    let endings = [".credentials.source", ".user.info", ".auth.token", ".issuer.endpoint.url"];
+    let endings = [".credentials.source", ".user.info", ".username", ".auth.token", ".issuer.endpoint.url"];
     service.has_login_property(key) && endings.iter().any(|ending| key.ends_with(ending))
 }
 
@@ -113,6 +114,12 @@ impl Config {
             let warning = set_property(options, property, &providers, lookup);
             let warning = warning.map_err(|error| error.hint(format!("set by {source}")))?;
             warnings.extend(warning.map(|warning| format!("{warning}, set by {source}")));
+        }
+
+        // Otherwise, a login in the URL would take precedence.
+        let url_index = self.properties.iter().position(|property| std::ptr::eq(&property.value, url));
+        if url_index.is_some_and(|index| self.is_login_overridden(index, service)) {
+            options.service_mut(service).basic_source.get_or_insert(BasicSource::UserInfo);
         }
 
         // Only a service that was configured together with the brokers may get their login.
@@ -186,7 +193,10 @@ impl Config {
     /// So a user and password replace the token of a source with lower precedence, and the other way round.
     fn is_login_overridden(&self, index: usize, service: Service) -> bool {
         let has_credentials = |property: &Property| {
-            selects_login(service, &property.key)
+            let is_selected_url =
+                self.service_url(service).is_some_and(|url| std::ptr::eq(url, &property.value));
+            (selects_login(service, &property.key)
+                || is_selected_url && has_secret_url(&property.value.value))
                 && !property.key.ends_with(".source")
                 && !self.is_login_of_overruled_variable(property, service)
         };
@@ -218,28 +228,63 @@ impl Config {
 
 #[cfg(test)]
 mod tests {
+    use kr_client::options::service::ServiceOptions;
+
     use super::*;
 
     const FILE: &str = "current = \"prod\"\n[contexts.prod]\nbootstrap_servers = \"a:1\"\n[contexts.prod.properties]\n\
         \"schema.registry.url\" = \"https://own\"\n\"bearer.auth.token\" = \"geheim\"\n";
 
+    fn registry(global: &GlobalArgs, variable: Option<(&str, &str)>) -> ServiceOptions {
+        let environment = Environment::of(variable.map(|(name, value)| (name.to_owned(), value.to_owned())));
+        let secrets = &mut SecretResolver { environment: &environment, io: None };
+        let mut options = Options::default();
+        Config::load(global, &environment)
+            .unwrap()
+            .add_service(Service::Registry, &mut options, secrets)
+            .unwrap();
+        options.registry
+    }
+
     /// Returns the URL, and true if the token of the context applies.
     fn selected(context: Option<&str>, variable: Option<(&str, &str)>) -> (String, bool) {
         let file = tempfile::NamedTempFile::new().unwrap();
         std::fs::write(file.path(), FILE).unwrap();
-        let environment = Environment::of(variable.map(|(name, value)| (name.to_owned(), value.to_owned())));
         let (config, context) = (Some(file.path().to_owned()), context.map(str::to_owned));
-        let config =
-            Config::load(&GlobalArgs { config, context, ..GlobalArgs::default() }, &environment).unwrap();
-        let mut options = Options::default();
-        config
-            .add_service(
-                Service::Registry,
-                &mut options,
-                &mut SecretResolver { environment: &environment, io: None },
-            )
-            .unwrap();
-        (options.registry.urls[0].to_string(), options.registry.oauth.token.is_some())
+        let registry = registry(&GlobalArgs { config, context, ..GlobalArgs::default() }, variable);
+        (registry.urls[0].to_string(), registry.oauth.token.is_some())
+    }
+
+    #[test]
+    fn later_login_wins_in_every_spelling() {
+        let spellings = |user: &str| {
+            [
+                format!("schema.registry.url=https://{user}:pw@own"),
+                format!("basic.auth.user.info={user}:pw"),
+                format!("schema.registry.username={user}"),
+            ]
+        };
+
+        for (earlier, later) in
+            spellings("earlier").iter().flat_map(|one| spellings("later").map(|other| (one, other)))
+        {
+            let (key, value) = earlier.split_once('=').unwrap();
+            let url = if key.ends_with(".url") { "" } else { "\"schema.registry.url\" = \"https://own\"" };
+            let [config, properties] = [(); 2].map(|()| tempfile::NamedTempFile::new().unwrap());
+            let context = FILE.split("\"schema").next().unwrap();
+            std::fs::write(config.path(), format!("{context}{url}\n\"{key}\" = \"{value}\"")).unwrap();
+            std::fs::write(properties.path(), &later).unwrap();
+
+            let (config, command_config) =
+                (Some(config.path().to_owned()), Some(properties.path().to_owned()));
+            let global =
+                GlobalArgs { config, command_config, context: Some("prod".into()), ..GlobalArgs::default() };
+            let registry = registry(&global, None);
+
+            let of_url = registry.urls[0].login.as_ref().filter(|_| registry.basic_source.is_none());
+            let user = of_url.or(registry.user_info.as_ref()).map(|login| login.expose().to_owned());
+            assert!(user.or(registry.username).unwrap().starts_with("later"), "{earlier}, {later}");
+        }
     }
 
     #[test]
