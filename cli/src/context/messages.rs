@@ -46,7 +46,7 @@ pub(crate) struct Ui {
     /// Progress of the running step of an operation.
     pub(super) step_progress: Option<Progress>,
     /// True if a part of the result is known to be missing, so that the exit code must not be 0.
-    is_result_incomplete: bool,
+    pub(super) is_result_incomplete: bool,
     /// Messages of the previous poll, which are not printed again.
     previous_messages: BTreeSet<String>,
     /// Messages of the current poll; `None` if the command does not poll.

@@ -43,7 +43,7 @@ impl Context {
         Ok(())
     }
 
-    /// Returns for each item whether it is known to meet `--where`. The undecided ones are a gap in the result.
+    /// Returns for each item whether it is known to meet `--where`. The undecided ones make the result incomplete.
     fn match_items(&mut self, items: &dyn AnyItems) -> Result<Vec<bool>, CliError> {
         let Some(condition) = &self.view.condition else { return Ok(vec![true; items.count()]) };
         let mut verdicts = Vec::new();
@@ -56,8 +56,11 @@ impl Context {
 
         if !undecided.is_empty() {
             let names = first_few(undecided, ITEMS_NAMED);
-            let message = format!("left out {names}: --where needs a value that is null or unknown");
+            let message = format!(
+                "left out {names}: --where needs a value that is null or unknown; decide these with FIELD == null or FIELD != null"
+            );
             self.note_incomplete(Incomplete { subject: "--where".to_owned(), needs: None, message });
+            self.ui.is_result_incomplete = true;
         }
         Ok(verdicts)
     }
