@@ -48,11 +48,21 @@ pub struct CreateArgs {
     /// Type of the group that will use the offsets
     #[arg(long = "type", value_name = "TYPE", value_enum, default_value_t, ignore_case = true)]
     group_type: NewGroupType,
-    /// Succeed if the group already exists; leave it unchanged, and warn of another type or missing offsets
+    /// Succeed if the group already exists; only set its offsets in the topics where it has none
     #[arg(long)]
     if_not_exists: bool,
     #[command(flatten)]
     change: ChangeArgs,
+}
+
+impl CreateArgs {
+    fn requested<'a>(&'a self, topics: &'a [TopicChoice]) -> RequestedGroup<'a> {
+        let group_type = match self.group_type {
+            NewGroupType::Classic => GroupType::Classic,
+            NewGroupType::Share => GroupType::Share,
+        };
+        RequestedGroup { name: &self.name, group_type, topics, position: &self.to }
+    }
 }
 
 /// Type of a group without members.
@@ -107,7 +117,7 @@ struct ExistingGroup {
 pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliError> {
     let now = Timestamp::now();
     let target = parse_start(&args.to, now)?;
-    let choices = args.topics.choices(context).await?;
+    let mut choices = args.topics.choices(context).await?;
     let client = context.client().await?;
     if let NewGroupType::Share = args.group_type {
         client.check_share_offsets().await?;
@@ -118,7 +128,15 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let is_idle = found.values().any(|group| group.state.is_some());
     let is_active = failures.iter().any(|failure| failure.code == Some(ErrorCode::NON_EMPTY_GROUP.0));
     if args.if_not_exists && (is_idle || is_active) {
-        return show_existing(args, &choices, &client, context).await;
+        let requested = args.requested(&choices);
+        let is_share = |group_type| group_type == GroupType::Share;
+        let can_commit =
+            found.values().any(|group| is_share(group.group_type) == is_share(requested.group_type));
+        let unread = if can_commit { requested.unread_topics(&client).await? } else { Vec::new() };
+        if unread.is_empty() {
+            return show_existing(&requested, args, &client, context).await;
+        }
+        choices = unread;
     }
 
     if is_active {
@@ -129,7 +147,7 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
     let mut wanted = BTreeMap::new();
     match found.remove(&args.name) {
         // A group without a state does not exist yet.
-        Some(mut standing) if standing.state.is_none() => {
+        Some(mut standing) if standing.state.is_none() || args.if_not_exists => {
             if let NewGroupType::Share = args.group_type {
                 standing.group_type = GroupType::Share;
             }
@@ -157,16 +175,11 @@ pub async fn run(args: &CreateArgs, context: &mut Context) -> Result<Exit, CliEr
 
 /// Reports how the existing group differs from the requested one. A failed read is only a warning.
 async fn show_existing(
+    requested: &RequestedGroup<'_>,
     args: &CreateArgs,
-    topics: &[TopicChoice],
     client: &Client,
     context: &mut Context,
 ) -> Result<Exit, CliError> {
-    let group_type = match args.group_type {
-        NewGroupType::Classic => GroupType::Classic,
-        NewGroupType::Share => GroupType::Share,
-    };
-    let requested = RequestedGroup { name: &args.name, group_type, topics, position: &args.to };
     let mut failures = Vec::new();
     let differences = requested.compare(client, &mut failures).await;
     for Failure { message, .. } in failures {

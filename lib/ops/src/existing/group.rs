@@ -9,6 +9,7 @@ use kr_client::admin::{GroupType, Offsets, TopicPartition};
 use kr_text::shell::{operand_with, option};
 
 use super::SettingDifference;
+use crate::error::OpsError;
 use crate::group::topics::{self, TopicChoice};
 use crate::report::{Failure, successes};
 
@@ -63,6 +64,18 @@ impl RequestedGroup<'_> {
             .iter()
             .filter_map(|choice| self.compare_offsets(choice, &partitions, offsets.as_ref()))
             .collect()
+    }
+
+    /// Returns the requested topics that exist, and in which the group has no offset at all.
+    pub async fn unread_topics(&self, client: &Client) -> Result<Vec<TopicChoice>, OpsError> {
+        let mut offsets = client.offsets_of_groups(&[(self.name.to_owned(), self.group_type)].into()).await;
+        let offsets = offsets.remove(self.name).transpose()?.unwrap_or_default();
+        let (existing, _) = topics::resolve(client, self.topics).await?;
+        let is_unread = |choice: &&TopicChoice| {
+            existing.iter().any(|partition| choice.includes(partition))
+                && offsets.keys().all(|partition| *partition.topic != choice.topic)
+        };
+        Ok(self.topics.iter().filter(is_unread).cloned().collect())
     }
 
     /// Compares the offsets in one topic. `partitions` are the requested ones that were found in the cluster.
