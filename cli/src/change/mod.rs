@@ -10,6 +10,7 @@ pub mod command_runner;
 pub mod confirm;
 pub(crate) mod connectors;
 pub(crate) mod existing;
+pub mod file_plan;
 pub mod journal;
 mod permission;
 pub mod reassignment;

@@ -38,12 +38,6 @@ pub(super) async fn check_and_confirm(
     left_out: &[Failure],
 ) -> Result<Permission, CliError> {
     let operations = &reviewed.review().operations;
-    match context.config.check_target(operations) {
-        Err(refusal) if change.dry_run && context.change.dialog.is_none() => {
-            context.statement(format!("a real run would be refused: {}", refusal.message))
-        }
-        checked => checked?,
-    }
     permit(context, reviewed, change, left_out).await.map_err(|error| with_place(error, context, operations))
 }
 
@@ -70,7 +64,8 @@ async fn permit(
     let review = reviewed.review();
     let servers = servers_of(context, review).await?;
     if context.config.safety.read_only && !change.dry_run {
-        let name = context.config.context_name().unwrap_or_default();
+        let name =
+            context.config.context_name().or(context.config.store.current.as_deref()).unwrap_or_default();
         let message = format!("did not {}: context \"{name}\" is read-only", review.action);
         return Err(CliError::new(Kind::Refused, message)
             .hint("use --dry-run to see what it would do, or select another context"));
@@ -236,7 +231,7 @@ fn name_in_dialog(
     Ok(is_lossy.then(|| dialog.subject.clone().unwrap_or_else(|| target_name(context, review))))
 }
 
-/// Asks for confirmation. Fails without a terminal.
+/// Asks for confirmation. Without a terminal, it leaves the review in the log of the script, and fails.
 fn ask(context: &mut Context, review: &Review, left_out: &[Failure], server: &str) -> Result<(), CliError> {
     let name_to_type = requires_name(context, review).then(|| target_name(context, review));
     let prompt = Prompt {
@@ -244,9 +239,12 @@ fn ask(context: &mut Context, review: &Review, left_out: &[Failure], server: &st
         type_to_agree: name_to_type.as_deref(),
         without_person: "check it with --dry-run, then repeat with --yes",
     };
+    let summary = summary::question(context, review, left_out);
+    if !context.io.can_ask() {
+        context.print_question(&summary);
+    }
     prompt.require_terminal(context)?;
 
-    let summary = summary::question(context, review, left_out);
     context.change.was_asked = true;
     let destination = destination(server, &review.operations, context);
     prompt.ask(context, &destination, &summary)

@@ -18,7 +18,6 @@ use kr_client::journal::Outcome;
 use kr_ops::change::{Change, Intent, Source};
 use kr_ops::cluster::unconfirmed;
 use kr_ops::error::{Kind, UNKNOWN_OUTCOME};
-use kr_ops::finding::Overrides;
 use kr_ops::identity::Servers;
 use kr_ops::report::{Failure, Report};
 use kr_ops::review::{Review, Reviewed, read};
@@ -33,6 +32,7 @@ use crate::context::cluster_identity::cluster_identity;
 use crate::error::{CliError, Exit};
 use crate::inputs::cluster_files::passwords;
 use crate::output::Item;
+use crate::output::change_summary::ChangeSummary;
 
 /// Change that has passed its review.
 pub struct ChangeRun {
@@ -57,6 +57,7 @@ impl ChangeRun {
 
         let reviewed = read_and_review(context, intent).await?;
         let review = reviewed.review();
+        context.config.check_target(&review.operations)?;
         if let Err(refusal) = reviewed.check() {
             context.change.review = Some(document(review));
             let refusal = with_corrected_line(refusal, review, context);
@@ -147,8 +148,8 @@ impl ChangeRun {
         Ok(())
     }
 
-    /// Makes the changes of `kr dev up --file` without a question. A cluster that was just created has nothing to lose, so
-    /// only the others get findings and a journal entry.
+    /// Makes the changes of `kr dev up --file` without a question. Fails for a mistake. A cluster that was just created
+    /// has nothing to lose, so only the others get their review printed, and a journal entry.
     pub async fn send_to_dev_cluster(
         context: &mut Context,
         client: &Client,
@@ -156,9 +157,17 @@ impl ChangeRun {
         is_new: bool,
     ) -> Result<Sent, CliError> {
         let state = Box::pin(read::state(client, &intent.changes)).await?;
-        let reviewed = Reviewed::of(&state, Intent { overrides: Overrides::All, ..intent });
+        let reviewed = Reviewed::of(&state, intent);
+        reviewed.check().map_err(|mut refusal| {
+            // `kr dev` has no `--unsafe`.
+            refusal.hints.pop();
+            refusal.hint("if this is intended, apply the files with `kr apply FILE --unsafe`")
+        })?;
+
         let run = Self { reviewed, args: ChangeArgs::default() };
         if !is_new && !run.changes_nothing() {
+            let summary = ChangeSummary { rows: run.verdict().rows.clone(), ..ChangeSummary::default() };
+            summary.body().iter().for_each(|(line, _)| context.status(line));
             print_harm(context, run.verdict());
             context.open_journal_entry(&run.reviewed, cluster_identity(client, &context.environment));
         }

@@ -57,7 +57,7 @@ pub(super) fn question(context: &mut Context, review: &Review, left_out: &[Failu
         effects: review.effects.clone(),
         findings: context.take_findings(),
         remarks: errors.chain(more.map(|more| Level::Error.message(more))).collect(),
-        lines_max: (!context.wants_details()).then_some(QUESTION_LINES_MAX),
+        lines_max: (context.io.can_ask() && !context.wants_details()).then_some(QUESTION_LINES_MAX),
         ..context.new_summary(String::new())
     }
 }

@@ -80,7 +80,7 @@ pub(super) fn document(review: &Review) -> serde_json::Value {
         "effects": review.rows.iter().map(ToString::to_string).chain(review.effects.clone()).collect::<Vec<_>>(),
         "warnings": warnings.map(|warning| &warning.text).collect::<Vec<_>>(),
         "refusals": review.refusals.iter().map(|refusal| &refusal.text).collect::<Vec<_>>(),
-        "findings": review.refusals.iter().chain(review.all_findings()).map(finding).collect::<Vec<_>>(),
+        "findings": review.refusals.iter().chain(review.all_findings()).chain(&review.requested).map(finding).collect::<Vec<_>>(),
         "partitions": review.predicted,
     })
 }

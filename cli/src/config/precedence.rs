@@ -225,7 +225,17 @@ impl Layers<'_> {
         let properties = [self.properties_of_cluster(&selected), given.others.clone()].concat();
         let SelectedCluster { servers, context } = selected;
 
-        let entry = context.as_ref().map(|context| context.entry.clone()).unwrap_or_default();
+        let mut entry = context.as_ref().map(|context| context.entry.clone()).unwrap_or_default();
+        // Its credentials stay with the current context, but another way to name its brokers must not skip its rules.
+        if context.is_none()
+            && let Some(current) =
+                sources.store.current.as_ref().and_then(|name| sources.store.contexts.get(name))
+            && overlap(&servers.value, &current.bootstrap_servers)
+        {
+            entry.safety.add(&current.safety);
+            // The address may lead to another cluster by now, as a forwarded port does.
+            entry.safety.expect_cluster_id = None;
+        }
         let mut config = Config {
             bootstrap: servers,
             controllers: global.bootstrap_controllers.clone(),

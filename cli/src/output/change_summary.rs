@@ -38,7 +38,7 @@ pub(crate) struct ChangeSummary {
     pub(crate) next: Option<String>,
     /// True to give each object its own line.
     pub(crate) lists_all: bool,
-    /// Maximum number of lines with objects.
+    /// Maximum number of lines with objects, besides those that lose records.
     pub(crate) lines_max: Option<usize>,
 }
 
@@ -76,12 +76,11 @@ impl ChangeSummary {
     /// Returns the lines of the objects, and then those of the effects.
     pub(crate) fn body(&self) -> Vec<(String, TextStyle)> {
         let mut lines = self.lines();
-        let omitted = lines.split_off(lines.len().min(self.lines_max.unwrap_or(usize::MAX)));
+        let beyond_limit = lines.len().min(self.lines_max.unwrap_or(usize::MAX))..;
+        let omitted = lines.extract_if(beyond_limit, |line| !line.loses_records).count();
 
         let mut body = aligned(&lines);
-        body.extend(
-            remainder(omitted.len()).map(|more| (format!("  {more}; -v lists all"), TextStyle::Plain)),
-        );
+        body.extend(remainder(omitted).map(|more| (format!("  {more}; -v lists all"), TextStyle::Plain)));
         // Without a gap, an effect would seem to belong to the last object.
         if lines.len() > 1 && !self.effects.is_empty() {
             body.push((String::new(), TextStyle::Plain));

@@ -8,6 +8,7 @@ use serde_json::Value;
 use super::{User, text};
 
 const NO_DIFFERENCES: &str = "In context \"dev\": no differences\n";
+const SAME_BUT_FOR_PASSWORDS: &str = "In context \"dev\": no differences, but passwords cannot be compared\n";
 
 const FILE: &str = "\
 scope: {topics: '*', acls: '*', quotas: '*', users: '*'}
@@ -75,7 +76,7 @@ fn apply_removes_the_drift_and_undo_restores_everything() {
     assert_eq!(user.done(&["export"]), before);
 
     user.done(&["apply", &changed, "--prune", "--yes"]);
-    assert_eq!(user.done(&["diff", &changed]), NO_DIFFERENCES);
+    assert!(user.done(&["diff", &changed]).starts_with(SAME_BUT_FOR_PASSWORDS));
     assert_eq!(user.done(&["apply", &changed, "--prune", "--section", "topics,acls,quotas"]), "no changes\n");
     user.done(&["undo", "LAST_ID", "--yes"]);
     assert_eq!(user.done(&["export"]), before);
@@ -468,7 +469,7 @@ fn random_files_end_in_an_empty_diff_and_touch_nothing_outside_their_scope() {
             (user.file("random.yaml", &content), ["export", &other[..1], "--prefix", "--user", other]);
         let before = user.done(&foreign);
         user.done(&["apply", &file, "--prune", "--yes"]);
-        assert_eq!(user.done(&["diff", &file]), NO_DIFFERENCES, "seed {seed}");
+        assert_eq!(user.done(&["diff", &file, "--prune", "-o", "name"]), "", "seed {seed}");
         assert_eq!(user.done(&foreign), before, "seed {seed}");
     }
 }

@@ -98,7 +98,7 @@ fn existing_group_keeps_its_offsets_and_a_missing_one_is_not_reset() {
     user.produce("orders", 0..3);
     let reset = words("offset reset billing --all-topics --to latest --yes");
     let (code, message) = user.fails(&reset);
-    assert!(code == 6 && message.contains("does not exist"), "{message}");
+    assert!(code == 1 && message.contains("no such group"), "{message}");
 
     user.done(&words("group create billing -t orders --to earliest --if-not-exists"));
     user.done(&words("group create billing -t orders --to latest --if-not-exists"));

@@ -211,11 +211,13 @@ impl User {
 /// Returns the arguments and the input of each route to a harm.
 fn routes(harm: &Harm, undo_id: &str) -> Vec<(Vec<String>, String)> {
     let owned = |line: &str| words(line).into_iter().map(str::to_owned).collect::<Vec<_>>();
-    // The records that were written since make the undo of a creation a conflict.
-    let conflict = if harm.history[0].starts_with("topic create") { "--unsafe" } else { "" };
+    // The records that were written since make the undo of a creation a conflict. Only the command states the loss.
+    let loses_records = harm.says.contains("records");
+    let [conflict, unstated] =
+        ["--unsafe", "--unsafe=unstated-loss"].map(|it| if loses_records { it } else { "" });
     let mut routes = vec![
         (owned(harm.command), String::new()),
-        (owned("apply - --prune"), harm.file.to_owned()),
+        (owned(&format!("apply - --prune {unstated}")), harm.file.to_owned()),
         (owned(&format!("undo {undo_id} {conflict}")), String::new()),
     ];
     routes.extend(harm.screen.iter().map(|request| (request.command(false, "dev").words, String::new())));
@@ -277,7 +279,9 @@ fn every_route_to_a_harm_gets_the_same_verdict() {
         }
     }
     assert_eq!(user.done(&["export"]), before);
-    let (code, said) =
-        user.run_with_input(&["apply", "-", "--prune", "--yes", "-q"], "scope: {topics: doomed}\ntopics: []");
+    let (code, said) = user.run_with_input(
+        &words("apply - --prune --yes -q --unsafe=unstated-loss"),
+        "scope: {topics: doomed}\ntopics: []",
+    );
     assert!(code == 0 && said.contains("at most 5 records"), "the real run reports the records too: {said}");
 }

@@ -96,7 +96,7 @@ fn diff_advises_no_apply_that_the_cluster_would_reject() {
 
     for (topic, reason) in [
         ("configs: {retension.ms: 1d}", "did you mean retention.ms?"),
-        ("replication_factor: 2", "more replicas than the 1 running broker: new"),
+        ("replication_factor: 2", "INVALID_REPLICATION_FACTOR"),
         ("replication_factor: 1", "Next: "),
     ] {
         user.file("new.yaml", &format!("topics: [{{name: new, {topic}}}]"));

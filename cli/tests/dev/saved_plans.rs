@@ -43,7 +43,7 @@ fn saved_plan_fails_if_what_it_touches_has_changed() {
         (&["topic config set orders segment.ms=3d"][..], "segment.ms of topic \"orders\""),
         (&["topic create new -p 5"], "topic \"new\""),
         (&["topic delete old --yes", "topic create old -p 1"], "topic \"old\""),
-        (&["produce old"], "deletes topic \"old\" with at most 3 records"),
+        (&["produce old -T -3d"], "deletes topic \"old\" with at most 3 records"),
     ] {
         let (user, plan) = planned();
         for line in lines {
@@ -109,4 +109,20 @@ fn undo_fails_for_a_pruned_topic_that_exists_again_and_can_be_repeated() {
     user.done(&words("topic delete prices --yes"));
     user.done(&["undo", &id, "--yes"]);
     assert_eq!(user.done(&["export"]), before);
+}
+
+#[test]
+fn plan_and_journal_of_an_earlier_release_still_open() {
+    let sample = |name: &str| format!("{}/tests/data/0.12.0/{name}", env!("CARGO_MANIFEST_DIR"));
+    let user = User::new();
+    user.done(&words("dev up -d -n 1 --port 0 --cluster-id c3RvcmVkLXNhbXBsZXMtMQ"));
+    user.done(&["apply", &sample("before.yaml")]);
+    let before = user.done(&words("export --section acls,quotas"));
+
+    user.done(&["apply", "--plan", &sample("plan.json"), "--yes"]);
+    user.done(&["diff", &sample("after.yaml"), "--prune"]);
+
+    std::fs::copy(sample("journal.jsonl"), user.home.path().join(".local/state/kr/journal.jsonl")).unwrap();
+    user.done(&words("undo 20270110-034304-7c0c --yes"));
+    assert_eq!(user.done(&words("export --section acls,quotas")), before);
 }

@@ -172,6 +172,13 @@ fn only_listed_acls_are_removed_after_confirmation() {
     insta::assert_snapshot!(kr_on(&cluster, &["acl", "remove", "--principal", "a"]).page(), @r#"
     [exit 6]
     [stderr]
+
+    - ACL allow User:a read on topic "t"
+    - ACL allow User:a read on topic "u"
+
+      User:a loses read on topic "t"
+      User:a loses read on topic "u"
+
     error: did not remove 2 ACLs: confirmation required, but there is no terminal
     hint: check it with --dry-run, then repeat with --yes
     "#);

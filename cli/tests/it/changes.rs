@@ -207,8 +207,13 @@ fn rules_of_a_context_apply_to_explicit_brokers() {
     assert_eq!(desk.writes(), 0);
     let ran = desk.kr(&["-c", "nowhere", "-b", &servers, "topic", "list"]);
     assert!(ran.stderr.contains("there is no context \"nowhere\""), "{}", ran.stderr);
-    // The current context was not specified, so its rules do not apply to these brokers.
-    assert_eq!(desk.kr(&["-b", &servers, "topic", "delete", "orders", "--yes"]).code, 0);
+    // The rules of the current context apply to its own addresses, and to no others.
+    assert_eq!(desk.kr(&["-b", &servers, "topic", "delete", "orders", "--yes"]).code, 6);
+    let other = Fixture::with("");
+    assert_eq!(
+        desk.kr(&["-b", &other.cluster.bootstrap().join(","), "topic", "delete", "orders", "--yes"]).code,
+        0
+    );
 }
 
 #[test]
@@ -312,12 +317,16 @@ fn harmless_change_is_journalled_without_a_hint() {
 }
 
 #[test]
-fn undo_of_configs_asks_if_records_are_lost() {
+fn undo_of_configs_is_refused_if_records_are_lost() {
     let desk = Fixture::with("");
     desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     assert_eq!(desk.kr(&["topic", "config", "set", "orders", "retention.ms=900"]).code, 0);
-    assert_eq!(desk.kr(&["undo", "LAST_ID"]).code, 6);
-    assert_eq!(desk.kr(&["undo", "LAST_ID", "--yes"]).code, 0);
+    assert_eq!(desk.line("undo LAST_ID --dry-run").code, 0, "an empty topic loses nothing");
+
+    desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
+    assert_eq!(desk.line("undo LAST_ID --yes").code, 6);
+    assert_eq!(desk.line("undo LAST_ID --unsafe=unstated-loss").code, 6);
+    assert_eq!(desk.line("undo LAST_ID --unsafe=unstated-loss --yes").code, 0);
 }
 
 /// Each broker reports a throttle that is set for all brokers, but it can only be removed where it is set.
@@ -345,9 +354,10 @@ fn cluster_wide_throttles_are_listed_and_cleared() {
 fn every_command_that_edits_configs_asks_when_records_are_lost() {
     let desk = Fixture::with("");
     desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
+    desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
     for args in [
         &["topic", "config", "set", "orders", "retention.ms=5"][..],
-        &["topic", "config", "set", "orders", "retention.ms=5"],
+        &["topic", "config", "append", "orders", "cleanup.policy=compact"],
         &["broker", "config", "set", "--default", "log.retention.ms=5"],
         &["broker", "config", "set", "1", "log.retention.ms=5"],
     ] {

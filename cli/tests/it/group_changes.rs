@@ -374,13 +374,17 @@ fn existing_group_is_compared_with_the_requested_topics() {
 
     assert_eq!(create("-t orders"), serde_json::json!([]), "offsets move, so their values are not compared");
 
-    let missing = &create("-t orders -t audit")[0];
-    assert_eq!((&missing["actual"], &missing["requested"]), (&"none".into(), &"audit:0,1".into()));
-    assert!(
-        missing["hint"].as_str().unwrap().contains("`kr group reset billing --topic audit:0,1 --to latest")
-    );
-
     assert_eq!(create("-t nope")[0]["actual"], Value::Null);
+
+    let ran = run(&cluster, "group create billing --to latest --if-not-exists -t orders -t audit:0");
+    assert_eq!((ran.code, committed(&cluster, "billing", 0)), (0, Some(1)), "{}", ran.page());
+
+    let ran = run(&cluster, "group create billing --to latest --if-not-exists -t audit -o json");
+    let missing = &json(&ran)["summary"]["differences"][0];
+    assert_eq!((&missing["actual"], &missing["requested"]), (&"audit:0".into(), &"audit:0,1".into()));
+    assert!(
+        missing["hint"].as_str().unwrap().contains("`kr group reset billing --topic audit:1 --to latest")
+    );
 }
 
 /// Members are removed by member id or instance id.
@@ -390,6 +394,8 @@ fn members_can_be_removed_and_groups_cloned() {
     let ran = kr_on(&cluster, &["group", "clone", "billing", "copy"]);
     assert_eq!(ran.code, 0, "{}", ran.page());
     assert_eq!((committed(&cluster, "copy", 0), committed(&cluster, "copy", 1)), (Some(1), Some(2)));
+    assert_eq!(run(&cluster, "group clone billing copy").code, 0, "equal offsets overwrite nothing");
+    assert_eq!(run(&cluster, "group reset copy -t orders --to earliest --yes").code, 0);
     let refused = kr_on(&cluster, &["group", "clone", "billing", "copy"]);
     assert_eq!(refused.code, 6, "offsets of an existing group are overwritten only after confirmation");
     let removed = kr_on(&cluster, &["group", "member", "remove", "busy", "--member", "nobody", "-y"]);

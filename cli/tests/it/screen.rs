@@ -371,17 +371,9 @@ async fn topic_is_created_grown_and_configured_through_forms() {
         screen.press(key);
         screen.write(text);
         screen.press("enter");
-        // Only a change that loses something needs the name.
-        if text.contains("retention") {
-            screen.shows("can delete records").await;
-            screen.shows("type events to confirm").await;
-            assert_eq!(screen.text().matches("can delete records").count(), 1);
-            screen.write("events");
-            screen.press("enter");
-        } else {
-            screen.shows("y sends it").await;
-            screen.press("y");
-        }
+        // An empty topic loses nothing, so the name is not needed.
+        screen.shows("y sends it").await;
+        screen.press("y");
         screen.shows(" Done ").await;
         screen.press("esc");
         screen.shows(result).await;

@@ -161,7 +161,7 @@ fn config_that_deletes_records_requires_yes() {
     [exit 0]
     Would change 1 config of orders, after a confirmation or with --yes
 
-    ~ orders  retention.ms 100 (default) -> 5
+    ~ orders  retention.ms 100 (default) -> 5, deletes 3 records
     [stderr]
     warning: retention.ms of topic "orders": older records will be deleted (3 at present)
     "#);

@@ -267,13 +267,17 @@ fn create_dry_run_is_validated_by_the_cluster() {
 #[test]
 fn delete_without_a_terminal_requires_yes() {
     let cluster = cluster();
-    insta::assert_snapshot!(kr_on(&cluster, &["topic", "delete", "orders"]).page(), @r#"
-    [exit 6]
-    [stderr]
-    warning: deletes topic "orders" with at most 2 records
-    error: did not delete 1 topic: confirmation required, but there is no terminal
-    hint: check it with --dry-run, then repeat with --yes
-    "#);
+    let ran = kr_on(&cluster, &["topic", "delete", "orders"]);
+
+    assert_eq!(ran.code, 6);
+    for line in [
+        "- orders  3 partitions, 231 B",
+        "warning: deletes topic \"orders\" with at most 2 records",
+        "error: did not delete 1 topic: confirmation required, but there is no terminal",
+        "hint: check it with --dry-run, then repeat with --yes",
+    ] {
+        assert!(ran.stderr.contains(line), "{}", ran.page());
+    }
     assert_eq!(writes(&cluster), 0);
 }
 

@@ -7,12 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Address;
 use kr_client::admin::{
-    Acl, CommittedOffset, ConfigTarget, Election, GroupType, MemberName, NewOffset, NewTopic,
-    OpenTransaction, Principal, Reassignment, TopicPartition, TransactionDescription, UpgradeType,
+    CommittedOffset, ConfigTarget, Election, GroupType, MemberName, NewOffset, NewTopic, OpenTransaction,
+    Principal, Reassignment, TopicPartition, TransactionDescription, UpgradeType,
 };
 use kr_client::cluster_view::Topic;
 use kr_client::options::Secret;
-use kr_client::undo::QuotaBefore;
 use kr_health::FaultTolerance;
 use kr_kafka::scram::ScramMechanism;
 use kr_registry::Registration;
@@ -20,6 +19,7 @@ use kr_wire::ids::{DirectoryId, NodeId, Offset, PartitionId, TopicId};
 
 use crate::acl::right::Right;
 use crate::config::key_change::{KeyChange, TargetName};
+use crate::edit::{AclEdit, QuotaEdit};
 use crate::finding::{Finding, Overrides};
 use crate::keys::Placement;
 use crate::passwords::PasswordSource;
@@ -58,6 +58,17 @@ pub struct Intent {
     pub undoes: Option<String>,
     /// Reason why the journal cannot be written.
     pub journal_failure: Option<String>,
+    /// Variables whose default is the new value of a config, by topic and config.
+    pub fallbacks: BTreeMap<(String, String), String>,
+    /// Topics that are known to have got no record since the change that is undone.
+    pub unwritten_topics: BTreeSet<String>,
+}
+
+impl Intent {
+    /// Returns true if the changes come from cluster files, so that all that they remove is pruned.
+    pub(crate) fn is_from_files(&self) -> bool {
+        self.source == Source::Computed && self.undoes.is_none()
+    }
 }
 
 impl From<Change> for Intent {
@@ -100,15 +111,15 @@ pub enum Change {
     /// Elects leaders.
     ElectLeaders(Election, Vec<TopicPartition>),
     /// Adds ACLs.
-    AddAcls(Vec<Acl>),
+    AddAcls(Vec<AclEdit>),
     /// Removes ACLs.
-    RemoveAcls(Vec<Acl>),
+    RemoveAcls(Vec<AclEdit>),
     /// Creates or replaces SCRAM credentials.
     SetCredentials(Vec<NewCredential>),
     /// Deletes SCRAM credentials, each given by its user and mechanism.
     DeleteCredentials(Vec<(String, ScramMechanism)>),
     /// Sets or removes quotas.
-    SetQuotas(Vec<QuotaBefore>),
+    SetQuotas(Vec<QuotaEdit>),
     /// Creates a delegation token for an owner, or for the current user.
     CreateToken { owner: Option<Principal>, renewers: Vec<Principal>, lifetime_ms: Option<i64> },
     /// Renews delegation tokens for a number of milliseconds, or for the default.

@@ -9,12 +9,13 @@ use kr_client::admin::{
     ResourceType,
 };
 use kr_client::{Attempt, Client, Error, ErrorCode, cluster_view};
+use kr_kafka::configs::MIN_ISR;
 use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
 use kr_wire::api::ApiKey;
 
 use crate::cluster::unconfirmed::outdated;
-use crate::manifest::plan::ClusterState;
+use crate::manifest::plan::{ClusterState, PlanOptions};
 use crate::manifest::{Manifest, Object, Section, Topic, User};
 use crate::report::{Failure, successes};
 use crate::topic::lookup::is_unknown;
@@ -34,12 +35,14 @@ pub struct ClusterRead {
 }
 
 impl ClusterRead {
-    /// Reads these sections, without internal topics. `needs_configs` selects the topics whose configs are read.
+    /// Reads these sections, without internal topics. `needs_configs` selects the topics whose configs are read, and `keys`
+    /// limits those configs.
     pub(crate) async fn of(
         client: &Client,
         sections: &[Section],
         query: &TopicQuery,
         needs_configs: impl Fn(&str) -> bool,
+        keys: Option<&[&str]>,
     ) -> Self {
         let wants = |section| sections.contains(&section);
         let mut config_failures = Vec::new();
@@ -47,7 +50,7 @@ impl ClusterRead {
         let read_topics = async {
             let (listed, denied) = query.read(client).await?;
             denied_topics = denied;
-            topics(client, listed, needs_configs, &mut config_failures).await
+            topics(client, listed, needs_configs, keys, &mut config_failures).await
         };
         let (topics, acls, quotas, users) = tokio::join!(
             only_if(wants(Section::Topics), read_topics),
@@ -82,36 +85,40 @@ async fn only_if<T>(
     if is_wanted { read.await.map(Some) } else { Ok(None) }
 }
 
-/// Reads what is needed to compare a cluster with files. The failures name the declared parts that are unknown. `prunes`
-/// also reads the configs of the undeclared topics that may be deleted.
-pub async fn read_to_compare(
+/// Reads what is needed to compare a cluster with files. The failures name the declared parts that are unknown.
+pub(crate) async fn read_to_compare(
     client: &Client,
     wanted: &Manifest,
-    prunes: bool,
+    options: PlanOptions<'_>,
 ) -> (ClusterState, Vec<Failure>) {
-    read_with_query(client, wanted, &TopicQuery::for_planning(wanted), prunes).await
+    read_with_query(client, wanted, &TopicQuery::for_planning(wanted), options).await
 }
 
 /// Like [`read_to_compare`], but reads no topics besides the declared ones. That is not enough to plan changes.
 pub(crate) async fn read_declared(client: &Client, wanted: &Manifest) -> (ClusterState, Vec<Failure>) {
-    let prunes = false;
-    read_with_query(client, wanted, &TopicQuery::for_declared(wanted), prunes).await
+    let options = PlanOptions { finds_kept: true, ..PlanOptions::default() };
+    read_with_query(client, wanted, &TopicQuery::for_declared(wanted), options).await
 }
 
 async fn read_with_query(
     client: &Client,
     wanted: &Manifest,
     query: &TopicQuery,
-    prunes: bool,
+    PlanOptions { prune, finds_kept, .. }: PlanOptions<'_>,
 ) -> (ClusterState, Vec<Failure>) {
     let sections: Vec<Section> = Section::ALL.into_iter().filter(|section| wanted.has(*section)).collect();
     let needs_configs = |name: &str| match wanted.topics.as_ref().and_then(|topics| topics.get(name)) {
         Some(topic) => topic.configs.is_some(),
         // An undo needs the configs to create a pruned topic again.
-        None => prunes && wanted.scope.may_prune(&Object::Topic(name.to_owned())),
+        None => prune && wanted.scope.may_prune(&Object::Topic(name.to_owned())),
     };
+
+    // Without any key, Kafka would send all.
+    let declared = wanted.topics.iter().flatten().flat_map(|(_, topic)| topic.configs.iter().flatten());
+    let keys = Vec::from_iter(BTreeSet::from_iter(declared.map(|(key, _)| key.as_str()).chain([MIN_ISR])));
+    let keys = (!prune && !finds_kept).then_some(&keys[..]);
     let ClusterRead { content, failures, unsupported, denied_topics } =
-        ClusterRead::of(client, &sections, query, needs_configs).await;
+        ClusterRead::of(client, &sections, query, needs_configs, keys).await;
 
     let is_declared = |section: &Section| match section {
         Section::Topics => true,
@@ -175,6 +182,7 @@ async fn topics(
     client: &Client,
     mut listed: Vec<cluster_view::Topic>,
     needs_configs: impl Fn(&str) -> bool,
+    keys: Option<&[&str]>,
     failures: &mut Vec<Failure>,
 ) -> Result<BTreeMap<String, Topic>, Error> {
     listed.retain(|topic| !topic.is_internal);
@@ -187,7 +195,8 @@ async fn topics(
     let mut topics: BTreeMap<String, Topic> = listed.iter().map(topic).collect_map();
     let targets: Vec<ConfigTarget> =
         topics.keys().filter(|name| needs_configs(name)).cloned().map(ConfigTarget::Topic).collect();
-    let mut described = client.describe_all_configs(&targets, ConfigDetail::default()).await?;
+    let mut described =
+        client.describe_all_configs(&targets, ConfigDetail { keys, ..ConfigDetail::default() }).await?;
 
     // These topics were deleted after the listing.
     for (target, _) in described.extract_if(.., |(_, configs)| configs.as_ref().is_err_and(is_unknown)) {

@@ -10,6 +10,7 @@ use kr_client::admin::ReplicationFactor;
 use kr_kafka::topic_name::{REMOTE_LOG_METADATA, is_internal, system_owner};
 use kr_text::count::counted;
 
+use crate::acl::is_ineffective_grant;
 use crate::cluster_state::ClusterRead;
 use crate::error::Kind;
 use crate::manifest::config_value::is_throttle;
@@ -44,7 +45,7 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
     let is_exported = |object: &Object| scope.manages(object) || lookalikes.contains(object);
     let needs_configs = |name: &str| is_exported(&Object::Topic(name.to_owned()));
     let ClusterRead { mut content, mut failures, unsupported, .. } =
-        ClusterRead::of(client, &sections, &TopicQuery::All, needs_configs).await;
+        ClusterRead::of(client, &sections, &TopicQuery::All, needs_configs, None).await;
 
     let is_left_out = |topic: &Object| scope.excepts(topic) && !lookalikes.contains(topic);
     let included = content.objects(Section::Topics).into_iter().filter(|topic| scope.includes(topic));
@@ -60,7 +61,10 @@ pub async fn read(client: &Client, scope: Scope, optional: Option<Section>) -> E
     remove_assignments_and_throttles(&mut content);
     content.scope = scope;
 
-    let mut comments = Vec::new();
+    let ineffective = content.acls.iter_mut().flat_map(|acls| acls.extract_if(.., is_ineffective_grant));
+    let mut comments = Vec::from_iter(
+        ineffective.map(|acl| format!("The ACL '{acl}' is left out, because it does not match as intended.")),
+    );
     for (section, failure) in unsupported.iter().chain(&failures) {
         if !content.has(*section) {
             comments.push(format!("The section {} is missing: {}", section.name(), failure.message));

@@ -222,6 +222,8 @@ pub(crate) struct References {
     pub unset: RefCell<BTreeSet<String>>,
     /// Variables whose reference inserted nothing.
     pub empty: RefCell<BTreeSet<String>>,
+    /// Variables in whose place a reference inserted its default.
+    pub defaulted: RefCell<BTreeSet<String>>,
     inserted_bytes: Cell<usize>,
 }
 
@@ -313,6 +315,10 @@ impl References {
 
         match (modifier.split_at_checked(1), value) {
             (None | Some(("-" | "?", _)), Some(value)) => Ok(value),
+            (Some(("-", text)), None) if !text.contains('$') => {
+                self.defaulted.borrow_mut().insert(name.to_owned());
+                Ok(text.to_owned())
+            }
             (Some(("-", text)), None) | (Some(("+", text)), Some(_)) => {
                 self.replace_nested(syntax, text, look_up, depth + 1)
             }
@@ -338,6 +344,17 @@ fn literal_dollars(after: &str) -> Option<(usize, &str)> {
     // Before a brace, each pair stands for one sign. An odd one is left to begin the reference.
     let pairs = count / 2;
     (pairs > 0).then(|| (pairs, &after[2 * pairs - 1..]))
+}
+
+/// Returns true if a `${` that is not escaped begins no variable, even in a default that is not used.
+pub(crate) fn has_malformed_reference(text: &str) -> bool {
+    text.match_indices("${").any(|(start, _)| {
+        let is_escaped = text[..start].chars().rev().take_while(|c| *c == '$').count() % 2 == 1;
+        let braces = &text[start + 1..];
+        let reference = closing_brace(braces).map_or("", |end| &braces[1..end]);
+        let (name, modifier) = reference.split_at(name_length(reference));
+        !is_escaped && (modifier == ":" || !is_variable(name, modifier))
+    })
 }
 
 /// Returns false for other text in braces, such as `${1}` or the `${file:/path:key}` of a config provider.

@@ -3,13 +3,16 @@
 //! The rules are those of Compose ([`crate::env_file`]), with two exceptions:
 //!
 //! - A reference needs its braces. `$HOME`, `$1` and `$$` are text, because names in Kafka may contain them. `$${` stands
-//!   for `${`.
+//!   for `${`, and every other `${` must begin a variable.
 //! - `${NAME}` must not be empty, because CI systems pass an undefined variable as an empty one. `${NAME:-}` may be.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::env_file::{References, Syntax, Variables, at_line, line_number, statements};
+use crate::env_file::{
+    References, Syntax, Variables, at_line, has_malformed_reference, line_number, statements,
+};
+use crate::spelling::resembles;
 
 /// Text whose references were replaced.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -20,20 +23,22 @@ pub struct Interpolated {
     pub missing: Option<MissingVariable>,
     /// Name of the first variable whose reference inserted nothing.
     pub empty: Option<String>,
-    /// True if the text had a reference.
-    pub has_references: bool,
-    /// Variables that it uses, and that have different values in the environment and in an env file.
-    pub conflicts: BTreeSet<String>,
+    /// Variables that it uses, also through env files.
+    pub used: BTreeSet<String>,
+    /// Those of them in whose place it has a default.
+    pub defaulted: BTreeSet<String>,
 }
 
 /// Reason why a variable cannot be used. It never contains a part of a value, which may be a secret.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MissingVariable {
+    /// The text after a `${` is no variable.
+    Malformed,
     /// The variable is not set.
     Unset(String),
     /// The variable is empty, and its reference has no default.
     Empty(String),
-    /// The value in an env file, at this position, refers to a variable that is not set.
+    /// The value in an env file, at this position, has a reference that is malformed, or whose variable is not set.
     Unresolved { name: String, position: String },
 }
 
@@ -43,8 +48,9 @@ pub struct Interpolator {
     environment: Variables,
     from_files: BTreeMap<String, Interpolated>,
     references: References,
-    /// Conflicts of all values that were interpolated.
-    conflicts: RefCell<BTreeSet<String>>,
+    /// Variables of all values that were interpolated.
+    used: RefCell<BTreeSet<String>>,
+    defaulted: RefCell<BTreeSet<String>>,
 }
 
 impl Interpolator {
@@ -75,7 +81,25 @@ impl Interpolator {
 
     /// Returns the variables that were used, although the environment and an env file have different values for them.
     pub fn conflicts(&self) -> BTreeSet<String> {
-        self.conflicts.borrow().clone()
+        let differs = |name: &String| self.environment.contains_key(name) && self.is_changed_by_files(name);
+        self.used.borrow().iter().filter(|name| differs(name)).cloned().collect()
+    }
+
+    /// Returns a variable that begins with a prefix, and whose value in an env file is not that of the environment.
+    pub fn changed_by_files(&self, prefix: &str) -> Option<&String> {
+        self.from_files.keys().find(|name| name.starts_with(prefix) && self.is_changed_by_files(name))
+    }
+
+    fn is_changed_by_files(&self, name: &str) -> bool {
+        self.from_files.get(name).is_some_and(|of_file| self.environment.get(name) != Some(&of_file.text))
+    }
+
+    /// Returns an unused variable of an env file, and the one that it resembles and whose default was used.
+    pub fn misspelled(&self) -> Option<(&String, String)> {
+        let mut unused = self.from_files.keys().filter(|name| !self.used.borrow().contains(*name));
+        unused.find_map(|name| {
+            Some((name, self.defaulted.borrow().iter().find(|meant| resembles(name, meant))?.clone()))
+        })
     }
 
     /// Returns true if an env file sets a variable, and the environment does not.
@@ -89,7 +113,8 @@ impl Interpolator {
     /// The references exceed a limit.
     pub fn interpolate(&self, template: &str) -> Result<Interpolated, String> {
         let value = self.replace(template, Syntax::BracesOnly)?;
-        self.conflicts.borrow_mut().extend(value.conflicts.iter().cloned());
+        self.used.borrow_mut().extend(value.used.iter().cloned());
+        self.defaulted.borrow_mut().extend(value.defaulted.iter().cloned());
         Ok(value)
     }
 
@@ -98,7 +123,11 @@ impl Interpolator {
         let look_up = |name: &str| self.look_up(name, &mut found.borrow_mut());
         let text = self.references.replace_in(syntax, template, &look_up)?;
 
-        let found = found.into_inner();
+        let mut found = found.into_inner();
+        found.defaulted.extend(self.references.defaulted.take());
+        if has_malformed_reference(template) {
+            found.missing = Some(MissingVariable::Malformed);
+        }
         let unset = self.references.unset.take().pop_first().map(|name| self.missing(name));
         let empty = self.references.empty.take().pop_first();
         Ok(Interpolated { text, missing: found.missing.or(unset), empty: empty.or(found.empty), ..found })
@@ -106,16 +135,14 @@ impl Interpolator {
 
     /// Returns the value of a variable. The gaps in a value from an env file are added to the text that uses it.
     fn look_up(&self, name: &str, user: &mut Interpolated) -> Option<String> {
-        user.has_references = true;
+        user.used.insert(name.to_owned());
         if let Some(value) = self.environment.get(name) {
-            if self.from_files.get(name).is_some_and(|of_file| of_file.text != *value) {
-                user.conflicts.insert(name.to_owned());
-            }
             return Some(value.clone());
         }
 
         let value = self.from_files.get(name)?;
-        user.conflicts.extend(value.conflicts.iter().cloned());
+        user.used.extend(value.used.iter().cloned());
+        user.defaulted.extend(value.defaulted.iter().cloned());
         if user.missing.is_none() {
             user.missing.clone_from(&value.missing);
         }
@@ -164,12 +191,49 @@ mod tests {
         for (template, expected) in [
             ("${A}.${B:-b}.${B:-${A}}", "a.b.a"),
             ("$A $$ $$A $1 5$", "$A $$ $$A $1 5$"),
-            ("${1} ${} ${file:/s:$key} ${A\u{e9}} ${A", "${1} ${} ${file:/s:$key} ${A\u{e9}} ${A"),
+            ("$${file:/s:$key} $${A", "${file:/s:$key} ${A"),
             ("$${A} $$${A}", "${A} $a"),
         ] {
             let value = interpolator.interpolate(template).unwrap();
             assert_eq!((value.text.as_str(), value.missing), (expected, None));
         }
+    }
+
+    #[test]
+    fn every_opening_begins_a_variable() {
+        let interpolator = with_files(&["A=a\nSPRING=${A:a}\nQUOTED='${A:a}'"]);
+        let missing = |template| interpolator.interpolate(template).unwrap().missing;
+
+        for template in
+            ["${1}", "${}", "${A:a}", "${A:}", "${A:=a}", "${ A }", "${A", "$$${A.b}", "${A:-${B:b}}"]
+        {
+            assert_eq!(missing(template), Some(MissingVariable::Malformed), "{template}");
+        }
+        assert!(matches!(missing("${SPRING}"), Some(MissingVariable::Unresolved { .. })));
+        assert_eq!(missing("${QUOTED}"), None);
+    }
+
+    #[test]
+    fn used_default_is_reported_through_env_files() {
+        let interpolator = with_files(&["A=a\nEMPTY=\nINDIRECT=${NONE:-b}"]);
+        let defaulted = |template| Vec::from_iter(interpolator.interpolate(template).unwrap().defaulted);
+
+        assert_eq!(defaulted("${EMPTY:-a} ${INDIRECT}"), ["EMPTY", "NONE"]);
+        assert_eq!(defaulted("${A:-b} ${NONE:-${A}}"), [""; 0]);
+    }
+
+    #[test]
+    fn unused_variable_is_misspelled_only_beside_a_used_default() {
+        let misspelled = |env_file, template| {
+            let interpolator = with_files(&[env_file]);
+            interpolator.interpolate(template).unwrap();
+            interpolator.misspelled().map(|(_, meant)| meant)
+        };
+
+        assert_eq!(misspelled("RETENTON=1", "${RETENTION:-7}").as_deref(), Some("RETENTION"));
+        assert_eq!(misspelled("RETENTON=1\nRETENTION=2", "${RETENTION:-7}"), None);
+        assert_eq!(misspelled("RETENTIONS=1", "${RETENTION:-7} ${RETENTIONS}"), None);
+        assert_eq!(misspelled("RETENTION_EU=1", "${RETENTION_ES:-7}"), None);
     }
 
     #[test]

@@ -30,9 +30,43 @@ pub fn is_typo(word: &str, known: &str) -> bool {
         || strsim::damerau_levenshtein(&word, known) <= 1 && !is_other_word
 }
 
+/// Returns true if a name differs from another one only in case, in separators or in one letter. Numbers and short words
+/// tell variants apart, as in `billing-v2` and `billing-eu`, so a difference in these is no slip.
+pub fn resembles(name: &str, other: &str) -> bool {
+    const VARIANT_LENGTH_MAX: usize = 3;
+    let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
+    let variant = |text: &str| {
+        let short = text.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() <= VARIANT_LENGTH_MAX);
+        short.chain(text.matches(char::is_numeric)).collect::<String>().to_lowercase()
+    };
+
+    match distance(&letters(name), &letters(other)) {
+        0 => name != other,
+        1 => variant(name) == variant(other),
+        _ => false,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn slip_resembles_a_name_and_a_variant_does_not() {
+        for name in ["biling-v1", "bililng-v1", "Billing-v1", "billing_v1", "billingv1", "billing-v1 "] {
+            assert!(resembles(name, "billing-v1"), "{name}");
+        }
+        for (name, other) in [
+            ("billing-v2", "billing-v1"),
+            ("billing2", "billing"),
+            ("billing-eu", "billing-es"),
+            ("billing-api", "billing-app"),
+            ("billing-test", "billing"),
+            ("billing", "billing"),
+        ] {
+            assert!(!resembles(name, other), "{name}");
+        }
+    }
 
     #[test]
     fn only_similar_names_are_suggested() {

@@ -1,7 +1,8 @@
 //! `kr acl add`: adds single ACLs or those of a role, and warns if one cannot match, or if the first ACL of a resource
 //! locks out other principals.
 
-use kr_client::admin::{Acl, AclFilter};
+use kr_client::admin::Acl;
+use kr_ops::resource::acl;
 use kr_ops::review::row::{ACL, ReviewRow, Sign, Subject};
 
 use super::file::read_acls;
@@ -94,13 +95,12 @@ pub async fn run(args: &AddArgs, context: &mut Context) -> Result<Exit, CliError
         }
     };
     let client = context.client_to_change().await?;
-    let known = client.list_acls(&AclFilter::default()).await?;
-    let exists = |acl: &Acl| known.binary_search(acl).is_ok();
+    let known = acl::read(&client).await?;
+    let exists = |acl: &Acl| known.contains_key(acl);
     let row =
         |acl: &Acl| AclAddRow { acl: AclRow::of(acl), existed: exists(acl), subject: Subject::new(ACL, acl) };
     let mut report = Report::default();
-    let fresh: Vec<Acl> = wanted.iter().filter(|acl| !exists(acl)).cloned().collect();
-    let intent = Intent::from(Change::AddAcls(fresh));
+    let intent = Intent::from(acl::add(&known, wanted.iter().filter(|acl| !exists(acl)).cloned()));
     let reviewed = ChangeRun::review(context, intent, args.change).await?;
     reviewed
         .send(context, &mut report, |report, sent| {

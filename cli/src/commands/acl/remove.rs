@@ -1,7 +1,8 @@
 //! `kr acl remove`: shows the matching ACLs, asks for confirmation and removes exactly those.
 
-use kr_client::admin::{Acl, AclFilter, PatternType};
+use kr_client::admin::{Acl, PatternType};
 use kr_ops::finding::Finding;
+use kr_ops::resource::acl;
 
 use super::rules::{FilterArgs, Pattern};
 use crate::commands::prelude::*;
@@ -67,7 +68,8 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let client = context.client_to_change().await?;
-    let acls = client.list_acls(&AclFilter::default()).await?;
+    let known = acl::read(&client).await?;
+    let acls = Vec::from_iter(known.keys().cloned());
     let overlooked = args.filter.overlooked(&acls);
     let found = args.filter.select(acls, Pattern::Literal);
     let findings = remaining_acls(overlooked, &found, context);
@@ -79,7 +81,7 @@ pub async fn run(args: &RemoveArgs, context: &mut Context) -> Result<Exit, CliEr
     }
 
     let row = |acl: &Acl| AclRemoveRow { acl: AclRow::of(acl) };
-    let intent = Intent { findings, ..Change::RemoveAcls(found.clone()).into() };
+    let intent = Intent { findings, ..acl::remove(&known, found.clone()).into() };
     let reviewed = ChangeRun::review(context, intent, args.change).await?;
     reviewed
         .send(context, &mut report, |report, sent| {

@@ -6,28 +6,22 @@
 mod check;
 mod plan_file;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use kr_maps::CollectMap;
-use kr_ops::acl::right::Right;
-use kr_ops::apply::batch::{Batch, batches, results};
 use kr_ops::apply::positions::located;
 use kr_ops::apply::saved::SavedPlan;
-use kr_ops::apply::{intent, mistakes, note_unpruned, replicas};
+use kr_ops::apply::{FilePlan, StepInputs, note_unpruned};
 use kr_ops::change::{Password, ReplicaMoves};
-use kr_ops::cluster_state::read_to_compare;
-use kr_ops::finding::Finding;
+use kr_ops::manifest::Object;
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, Stage};
-use kr_ops::manifest::{Loaded, Object, Topic};
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
-use kr_ops::send::validate;
-use kr_ops::topic::connectors::Workers;
 use kr_text::size::parse_bytes;
 
 use crate::commands::prelude::*;
 use crate::context::cluster_identity::cluster_identity;
-use crate::inputs::cluster_files::{EnvFileArgs, SectionArgs, load_sections, passwords, require_complete};
+use crate::inputs::cluster_files::{EnvFileArgs, SectionArgs, load_sections, passwords};
 
 declare!("apply", selects: Cluster, needs: [], covers: Named);
 
@@ -52,7 +46,7 @@ pub struct ApplyArgs {
     /// Only validate the files, without a cluster; -o json prints the resolved topics
     #[arg(long, conflicts_with_all = ["throttle", "plan_out", "plan", "dry_run", "yes", "unsafe"])]
     check: bool,
-    /// Also delete what the files do not list, but only inside the scope that they declare
+    /// Also delete the objects, configs and quotas that the files omit, but only inside their scope
     #[arg(long)]
     prune: bool,
     #[command(flatten)]
@@ -131,24 +125,11 @@ impl Item for ApplyRow {
 
 published!(ApplyRow, "apply");
 
-/// Changes to make, from files or from a saved plan.
-#[derive(Default)]
+/// Plan from files or from a saved one, with the options that it is made with.
 struct Planned {
-    changes: Vec<Change>,
-    /// Parts of the cluster that could not be read.
-    failures: Vec<Failure>,
-    /// Changes that cannot be made.
-    impossible: Vec<(Object, Failure)>,
-    /// Findings about the files.
-    findings: Vec<Finding>,
-    /// Files, for the positions of their entries.
-    loaded: Loaded,
+    plan: FilePlan,
     password_sources: BTreeMap<String, PasswordSource>,
-    /// Topics as they are wanted, also those that need no change.
-    topics: BTreeMap<String, Topic>,
     throttle: Option<u64>,
-    kept_rights: Vec<Right>,
-    accepted: Option<BTreeSet<String>>,
 }
 
 /// Runs `kr apply`: plans the changes, lets the cluster validate them, and makes them. With `--plan-out`, it does a dry run
@@ -166,39 +147,28 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     };
 
     let client = context.client().await?;
-    if planned.throttle.is_some() {
-        add_unfinished_moves(&client, &mut planned).await?;
+    let mut failures = planned.plan.unread.clone();
+    let mut intent = Intent::default();
+    if failures.is_empty() {
+        (intent, failures) = steps(&client, &mut planned, args.is_dry_run(), context).await?;
     }
-    let (all_batches, steps) = if planned.failures.is_empty() {
-        validated_steps(&client, &mut planned, args.is_dry_run(), context).await?
-    } else {
-        (Vec::new(), Intent::default())
-    };
-
-    planned.failures.extend(located(std::mem::take(&mut planned.impossible), &planned.loaded));
-    if !planned.failures.is_empty() {
-        let report =
-            Report::<ApplyRow> { items: Vec::new(), failures: planned.failures, applied: Some(false) };
-        let exit = context.show(&report);
+    failures.extend(planned.plan.errors());
+    if !failures.is_empty() {
+        let exit = context.show(&Report::<ApplyRow> { items: Vec::new(), failures, applied: Some(false) });
         context.status("nothing was changed");
         return exit;
     }
 
-    let intent = Intent {
-        findings: std::mem::take(&mut planned.findings),
-        kept_rights: planned.kept_rights.clone(),
-        accepted: planned.accepted.clone(),
-        ..steps
-    };
+    note_unpruned(&planned.plan.planned, context);
     let reviewed =
         ChangeRun::review(context, intent, ChangeArgs { dry_run: args.is_dry_run(), ..args.change }).await?;
     // A missing right should stop the plan before its first step.
     client.check_operations(&reviewed.verdict().operations).await?;
 
-    let exit = carry_out(args, &planned, &reviewed, &all_batches, context).await?;
+    let exit = carry_out(args, &planned, &reviewed, context).await?;
     if let Some(path) = &args.plan_out {
         let cluster_id = cluster_identity(&client, &context.environment);
-        let mut saved = SavedPlan::of(&client, cluster_id, planned.changes).await?;
+        let mut saved = SavedPlan::of(&client, cluster_id, planned.plan.planned.changes).await?;
         saved.passwords = planned.password_sources;
         saved.throttle = planned.throttle;
         saved.consequences = reviewed.verdict().consequences();
@@ -207,107 +177,69 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     Ok(exit)
 }
 
-/// Adds the changes of replicas that an earlier run has begun, so that this one throttles them and waits for their end.
-async fn add_unfinished_moves(client: &Client, planned: &mut Planned) -> Result<(), CliError> {
-    let mut not_planned = planned.topics.clone();
-    for name in replicas::wanted_by(&planned.changes).keys() {
-        not_planned.remove(name);
-    }
-    planned.changes.extend(replicas::unfinished(client, &not_planned).await?);
-    Ok(())
-}
-
 async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, CliError> {
     let is_selected = |section| args.sections.contains(section);
     let loaded = load_sections(&args.files, &args.variables, is_selected, args.prune, context)?;
-    let wanted = &loaded.manifest;
-    let client = context.client_to_change().await?;
-    let (cluster, failures) = read_to_compare(&client, wanted, args.prune).await;
-    let given_passwords = passwords::given(&loaded, context)?;
-    let options = PlanOptions { prune: args.prune, given_passwords: &given_passwords };
-    let plan = kr_ops::manifest::plan::plan(wanted, &cluster, options);
-    if args.prune && plan.has_undeclared {
-        require_complete(&loaded, context)?;
-    }
-    let impossible = mistakes::impossible(&plan);
-    if failures.is_empty() && impossible.is_empty() {
-        note_unpruned(&plan, context);
-    }
-    let source = |user: &str| (user.to_owned(), PasswordSource::of(&loaded, user));
-    Ok(Planned {
-        password_sources: users_of(&plan.changes).into_iter().map(source).collect_map(),
-        kept_rights: intent::rights_to_read(wanted),
-        topics: wanted.topics.clone().unwrap_or_default(),
-        findings: [mistakes::unlikely_names(&plan, &cluster.content), plan.scope_findings].concat(),
-        changes: plan.changes,
-        failures,
-        impossible,
-        loaded,
-        throttle: args.throttle,
-        accepted: None,
-    })
+    let options = PlanOptions { prune: args.prune, ..PlanOptions::default() };
+    let plan = change::file_plan::of_files(loaded, options, context).await?;
+
+    let source = |user: &str| (user.to_owned(), PasswordSource::of(&plan.loaded, user));
+    let password_sources = users_of(&plan.planned.changes).into_iter().map(source).collect_map();
+    Ok(Planned { plan, password_sources, throttle: args.throttle })
 }
 
 async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, CliError> {
     let client = context.client_to_change().await?;
-    let (changes, failures) =
-        saved.due(&client, cluster_identity(&client, &context.environment).as_deref()).await?;
-    if failures.is_empty() && changes.len() < saved.changes.len() {
-        context.status(format!(
-            "{} of the plan made already",
-            counted(saved.changes.len() - changes.len(), "change")
-        ));
+    let plan =
+        FilePlan::of_saved(&client, &saved, cluster_identity(&client, &context.environment).as_deref())
+            .await?;
+    let made = saved.changes.len() - plan.planned.changes.len();
+    if plan.unread.is_empty() && made > 0 {
+        context.status(format!("{} of the plan made already", counted(made, "change")));
     }
+
     let source = |user: &str| (user.to_owned(), saved.passwords.get(user).cloned().unwrap_or_default());
-    Ok(Planned {
-        password_sources: users_of(&changes).into_iter().map(source).collect_map(),
-        changes,
-        failures,
-        topics: replicas::wanted_by(&saved.changes),
-        throttle: saved.throttle,
-        accepted: Some(saved.consequences),
-        ..Planned::default()
-    })
+    let password_sources = users_of(&plan.planned.changes).into_iter().map(source).collect_map();
+    Ok(Planned { plan, password_sources, throttle: saved.throttle })
 }
 
-/// Divides the changes into batches, and returns them with the steps that send them. The cluster validates the steps, and
-/// the changes that it rejects are added to `planned.impossible`.
-async fn validated_steps(
+/// Returns the steps that make the changes, and the failures of the passwords that are missing.
+async fn steps(
     client: &Client,
     planned: &mut Planned,
     is_dry_run: bool,
     context: &mut Context,
-) -> Result<(Vec<Batch>, Intent), CliError> {
-    let all_batches = batches(client, &planned.changes).await?;
-
+) -> Result<(Intent, Vec<Failure>), CliError> {
     // Passwords that need a program or a question are not resolved yet.
-    let passwords = passive_passwords(planned, is_dry_run, context);
+    let (passwords, missing) = passive_passwords(planned, is_dry_run, context);
     let password = |user: &str| match passwords.get(user) {
         Some(password) => Password::Known(password.clone()),
         None => Password::Deferred(planned.password_sources[user].clone()),
     };
-    let deletes_topics = all_batches.iter().any(|batch| batch.stage == Stage::DeleteTopics);
-    let workers = if deletes_topics { context.workers() } else { Workers::NotConfigured };
+
     let earlier_runs = planned.throttle.map(|_| change::reassignment::earlier_runs(client, context));
-    let inputs = intent::StepInputs {
+    let inputs = StepInputs {
         throttle: planned.throttle,
         earlier_runs: earlier_runs.as_ref(),
         password: &password,
-        workers: &workers,
+        workers: &change::file_plan::workers(&planned.plan, context),
+        only_compares: false,
     };
-    let steps = intent::of(client, &all_batches, inputs, context).await?;
-
-    let (_, rejected) = results(&all_batches, &mut validate(client, &steps).await?);
-    planned.impossible.extend(rejected);
-    Ok((all_batches, steps))
+    Ok((planned.plan.steps(client, inputs, context).await?, missing))
 }
 
-/// Resolves the passwords that need neither a program nor a question. Those that are missing make the plan impossible.
+/// Resolves the passwords that need neither a program nor a question, and returns the failures of those that are missing.
 ///
 /// A dry run does without the passwords of users that have no other change, because a review often has no access to secrets.
-fn passive_passwords(planned: &mut Planned, is_dry_run: bool, context: &mut Context) -> Passwords {
-    let changing = users_of(planned.changes.iter().filter(|change| !change.may_change_nothing()));
+fn passive_passwords(
+    planned: &Planned,
+    is_dry_run: bool,
+    context: &mut Context,
+) -> (Passwords, Vec<Failure>) {
+    let changing =
+        users_of(planned.plan.planned.changes.iter().filter(|change| !change.may_change_nothing()));
     let mut resolved = Passwords::new();
+    let mut missing = Vec::new();
     for (user, source) in
         planned.password_sources.iter().filter(|(user, source)| passwords::is_passive(source, user))
     {
@@ -318,42 +250,41 @@ fn passive_passwords(planned: &mut Planned, is_dry_run: bool, context: &mut Cont
             }
             Err(error) => {
                 let failure = Failure { target: user.clone(), ..Failure::of_command(&error) };
-                planned.impossible.push((Object::User(user.clone()), failure));
+                missing.push((Object::User(user.clone()), failure));
             }
         }
     }
-    resolved
+    (resolved, located(missing, &planned.plan.loaded))
 }
 
 async fn carry_out(
     args: &ApplyArgs,
-    planned: &Planned,
+    Planned { plan, throttle, .. }: &Planned,
     reviewed: &ChangeRun,
-    batches: &[Batch],
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let mut report = Report::default();
     let mut has_moved = false;
     let sent = reviewed
         .send(context, &mut report, |report, sent| {
-            let (made, failures) = results(batches, sent);
+            let (made, failures) = plan.results(sent);
             has_moved = made.iter().any(|change| change.stage() == Stage::Replicas);
             report.items = made.into_iter().map(ApplyRow::from).collect();
-            report.failures = located(failures, &planned.loaded);
+            report.failures = failures;
         })
         .await?;
 
-    match (has_moved, planned.throttle) {
+    match (has_moved, throttle) {
         _ if args.is_dry_run() => {}
         (true, None) => context.status("follow the reassignment with `kr reassign status`"),
         (false, Some(_)) => {
-            let topics = planned.topics.keys().map(String::as_str).collect();
+            let topics = plan.wanted_topics().map(|(name, _)| name.as_str()).collect();
             change::reassignment::end_earlier_throttles(&ReplicaMoves::default(), &topics, context).await?;
         }
         _ => {}
     }
 
-    let unsent: usize = batches[sent.steps..].iter().map(|batch| batch.changes.len()).sum();
+    let unsent = plan.count_unsent(&sent);
     if unsent > 0 {
         context.incomplete(format!("did not send {} after the failure", counted(unsent, "later change")));
     }

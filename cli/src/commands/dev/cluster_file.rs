@@ -1,6 +1,6 @@
 //! `--file` of `kr dev up` and `kr dev run`: gives a cluster the topics, ACLs, quotas and users of cluster files.
 //!
-//! It makes the changes of `kr apply` without asking, and prunes nothing. The files may describe a larger cluster, so
+//! It makes the changes of `kr apply --yes`, and prunes nothing. The files may describe a larger cluster, so
 //! replicas are limited to the brokers that exist, configs of other brokers are skipped, and users whose password is not
 //! available get a generated one.
 
@@ -14,12 +14,9 @@ use kr_devcluster::{
     requires_login,
 };
 use kr_kafka::scram::ScramMechanism;
-use kr_ops::apply::batch::{batches, results};
-use kr_ops::apply::positions::located;
-use kr_ops::apply::{intent, mistakes};
+use kr_ops::apply::{FilePlan, StepInputs};
 use kr_ops::change::Password;
-use kr_ops::cluster_state::read_to_compare;
-use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions, plan};
+use kr_ops::manifest::plan::{Change, ChangePlan, PlanOptions};
 use kr_ops::manifest::{Loaded, local_copy};
 use kr_ops::passwords::{PasswordSource, Passwords, users_of};
 use kr_ops::topic::connectors::Workers;
@@ -146,33 +143,47 @@ impl ClusterFiles {
         let mut loads = Loads::lock(dir).await.map_err(up_error)?;
         let client = Client::connect(admin_options(dir, state).map_err(up_error)?).await?;
         self.adapt(state, context);
-        let (cluster, mut failures) = read_to_compare(&client, &self.loaded.manifest, false).await;
-        let given: Vec<String> = self.passwords.keys().cloned().collect();
-        let planned =
-            plan(&self.loaded.manifest, &cluster, PlanOptions { prune: false, given_passwords: &given });
-        failures.extend(located(mistakes::impossible(&planned), &self.loaded));
+        let given_passwords = &Vec::from_iter(self.passwords.keys().cloned());
+        let options = PlanOptions { given_passwords, ..PlanOptions::default() };
+        let mut plan = FilePlan::of_files(&client, std::mem::take(&mut self.loaded), options).await;
+
+        let mut failures = [plan.unread.clone(), plan.errors()].concat();
         if failures.is_empty() {
-            let changes = self.changes(planned, dir, context)?;
-            self.create_logins(&changes, dir, state).await?;
-            self.create_certificates(dir, state, context)?;
-            let batches = batches(&client, &changes).await?;
-            let password = |user: &str| Password::Known(self.passwords[user].clone());
-            let inputs = intent::StepInputs {
-                throttle: None,
-                earlier_runs: None,
-                password: &password,
-                workers: &Workers::NotConfigured,
-            };
-            let intent = intent::of(&client, &batches, inputs, context).await?;
-            let mut sent = ChangeRun::send_to_dev_cluster(context, &client, intent, self.is_new).await?;
-            failures = located(results(&batches, &mut sent).1, &self.loaded);
+            self.select_changes(&mut plan.planned, dir, context)?;
+            self.create_logins(&plan.planned.changes, dir, state).await?;
+            create_certificates(&plan.loaded, dir, state, context)?;
+            failures = self.send(&mut plan, &client, context).await?;
         }
         if !failures.is_empty() {
             context.print_failures(&failures);
             return Err(CliError::failed("cannot apply the files to the cluster"));
         }
         test_data::load_archives(&client, &self.archives, (dir, state), &mut loads, context).await?;
-        test_data::load(&client, &self.loaded, &mut loads, context).await
+        test_data::load(&client, &plan.loaded, &mut loads, context).await
+    }
+
+    /// Makes the changes of a plan, unless the cluster would reject any. Returns the failures.
+    async fn send(
+        &self,
+        plan: &mut FilePlan,
+        client: &Client,
+        context: &mut Context,
+    ) -> Result<Vec<Failure>, CliError> {
+        let inputs = StepInputs {
+            throttle: None,
+            earlier_runs: None,
+            password: &|user| Password::Known(self.passwords[user].clone()),
+            workers: &Workers::NotConfigured,
+            only_compares: false,
+        };
+        let intent = plan.steps(client, inputs, context).await?;
+        let errors = plan.errors();
+        if !errors.is_empty() {
+            return Ok(errors);
+        }
+
+        let mut sent = ChangeRun::send_to_dev_cluster(context, client, intent, self.is_new).await?;
+        Ok(plan.results(&mut sent).1)
     }
 
     /// Removes from the files what this cluster cannot have, and names it.
@@ -197,54 +208,14 @@ impl ClusterFiles {
         }
     }
 
-    /// Issues certificates for the principals `User:CN=NAME` of the files, and names those that cannot log in.
-    fn create_certificates(
+    /// Selects the changes to make. Existing users keep their password unless one is given. A new cluster loses the
+    /// credentials that `--secure` has created if they are in the scope, except the one that `kr dev` logs in with.
+    fn select_changes(
         &self,
+        planned: &mut ChangePlan,
         dir: &ClusterDir,
-        state: &State,
         context: &mut Context,
     ) -> Result<(), CliError> {
-        let Some(mode) = state.secure else { return Ok(()) };
-        // A mode without a SASL mechanism is mutual TLS.
-        let uses_certificates = mode.mechanism().is_none();
-
-        let acls = self.loaded.manifest.acls.iter().flatten();
-        let users: BTreeSet<&str> = acls.filter_map(|acl| acl.principal.strip_prefix("User:")).collect();
-        let in_acls = users.iter().filter_map(|user| user.strip_prefix("CN="));
-        let names: BTreeSet<&str> =
-            in_acls.chain(self.loaded.certificate_users.iter().map(String::as_str)).collect();
-
-        let mut skipped = Vec::new();
-        for name in names {
-            // `--user NAME` stands for one principal, so `User:NAME` and `User:CN=NAME` cannot both have a login.
-            let is_free = is_valid_name(name) && ![ADMIN, ANONYMOUS].contains(&name) && !users.contains(name);
-            if is_free && uses_certificates {
-                kr_devcluster::write_strimzi_login(dir, state, name).map_err(up_error)?;
-            } else {
-                skipped.push(format!("\"User:CN={name}\""));
-            }
-        }
-
-        if !skipped.is_empty() {
-            let reason = if uses_certificates {
-                "the subject must be CN=NAME, with a name that no other user has"
-            } else {
-                "certificates need --secure mtls"
-            };
-            context
-                .status(format!("created no credentials for {}: {reason}", first_few(&skipped, NAMES_MAX)));
-        }
-        Ok(())
-    }
-
-    /// Returns the changes to make. Existing users keep their password unless one is given. A new cluster loses the
-    /// credentials that `--secure` has created if they are in the scope, except the one that `kr dev` logs in with.
-    fn changes(
-        &self,
-        planned: ChangePlan,
-        dir: &ClusterDir,
-        context: &mut Context,
-    ) -> Result<Vec<Change>, CliError> {
         let generated = SecurityDir::of(dir).users().map_err(up_error)?;
         let is_wanted = |change: &Change| match change {
             Change::SetCredential { user, mechanism, before: Some(before), .. }
@@ -265,12 +236,9 @@ impl ClusterFiles {
             matches!(change, Change::DeleteCredential { user, mechanism, .. }
                 if self.is_new && generated.contains_key(user) && (user != ADMIN || *mechanism != ScramMechanism::Sha512))
         };
-        Ok(planned
-            .changes
-            .into_iter()
-            .filter(is_wanted)
-            .chain(planned.unpruned.into_iter().filter(is_surplus))
-            .collect())
+        planned.changes.retain(is_wanted);
+        planned.changes.extend(planned.unpruned.drain(..).filter(is_surplus));
+        Ok(())
     }
 
     /// Gives every user a password, and in a secured cluster the client files that `kr dev env --user` prints.
@@ -296,4 +264,42 @@ impl ClusterFiles {
         }
         Ok(())
     }
+}
+
+/// Issues certificates for the principals `User:CN=NAME` of the files, and names those that cannot log in.
+fn create_certificates(
+    loaded: &Loaded,
+    dir: &ClusterDir,
+    state: &State,
+    context: &mut Context,
+) -> Result<(), CliError> {
+    let Some(mode) = state.secure else { return Ok(()) };
+    // A mode without a SASL mechanism is mutual TLS.
+    let uses_certificates = mode.mechanism().is_none();
+
+    let acls = loaded.manifest.acls.iter().flatten();
+    let users: BTreeSet<&str> = acls.filter_map(|acl| acl.principal.strip_prefix("User:")).collect();
+    let in_acls = users.iter().filter_map(|user| user.strip_prefix("CN="));
+    let names: BTreeSet<&str> = in_acls.chain(loaded.certificate_users.iter().map(String::as_str)).collect();
+
+    let mut skipped = Vec::new();
+    for name in names {
+        // `--user NAME` stands for one principal, so `User:NAME` and `User:CN=NAME` cannot both have a login.
+        let is_free = is_valid_name(name) && ![ADMIN, ANONYMOUS].contains(&name) && !users.contains(name);
+        if is_free && uses_certificates {
+            kr_devcluster::write_strimzi_login(dir, state, name).map_err(up_error)?;
+        } else {
+            skipped.push(format!("\"User:CN={name}\""));
+        }
+    }
+
+    if !skipped.is_empty() {
+        let reason = if uses_certificates {
+            "the subject must be CN=NAME, with a name that no other user has"
+        } else {
+            "certificates need --secure mtls"
+        };
+        context.status(format!("created no credentials for {}: {reason}", first_few(&skipped, NAMES_MAX)));
+    }
+    Ok(())
 }

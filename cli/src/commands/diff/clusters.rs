@@ -45,5 +45,5 @@ pub(super) async fn compare(
     });
     let verdict = if rows.is_empty() { no_differences(&report, args, context).to_owned() } else { counts };
     let summary = ChangeSummary { rows, ..context.new_summary(format!("From {left} to {right}: {verdict}")) };
-    Ok(Comparison { report, summary })
+    Ok(Comparison { report, summary, errors: Vec::new() })
 }

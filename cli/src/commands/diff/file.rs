@@ -1,32 +1,31 @@
 //! `kr diff FILE`: compares cluster files with the selected cluster, and shows the review that `kr apply` would show.
 //!
-//! The differences are the changes of `kr apply --prune`, and those that it cannot make. Passwords cannot be compared, so
-//! they are never read.
+//! The differences are the changes of `kr apply`, those that it cannot make, and the objects that `--prune` would delete.
+//! A password that it would set is shown, but is never read, and is no difference.
 
-use kr_ops::apply::batch::batches;
-use kr_ops::apply::positions::{POSITIONS_MAX, located};
-use kr_ops::apply::{intent, mistakes, unreviewed_row};
+use std::collections::BTreeMap;
+
+use kr_ops::apply::{FilePlan, StepInputs, unreviewed_row};
 use kr_ops::change::Password;
-use kr_ops::cluster_state::read_to_compare;
 use kr_ops::diff::ClusterDifference;
 use kr_ops::diff::compared_cluster::Section;
-use kr_ops::finding::Finding;
-use kr_ops::manifest::check::OfflineCheck;
-use kr_ops::manifest::plan::{Change, ChangePlan, Difference, PlanOptions, plan};
-use kr_ops::manifest::{self, Loaded};
-use kr_ops::passwords::PasswordSource;
+use kr_ops::manifest;
+use kr_ops::manifest::plan::{Change, ChangePlan, Difference, PlanOptions};
+use kr_ops::passwords::{PasswordSource, users_of};
 use kr_ops::review::{Reviewed, row};
-use kr_ops::topic::connectors::Workers;
 use kr_text::causes::with_causes;
 use kr_text::list::first_few;
-use kr_text::message::{Level, Message};
+use kr_text::message::Level;
 use kr_text::sentence::capitalized;
 use kr_text::shell;
 
 use super::{Comparison, DiffArgs, no_differences};
 use crate::commands::prelude::*;
-use crate::inputs::cluster_files::{NAMES_MAX, load_sections, require_complete};
+use crate::inputs::cluster_files::{load_sections, require_complete};
 use crate::output::change_summary::ChangeSummary;
+
+/// Number of kept configs and quotas that are named without `-v`.
+const KEPT_NAMED: usize = 3;
 
 /// Returns the differences, and the parts that could not be compared.
 pub(super) async fn compare(
@@ -45,62 +44,50 @@ pub(super) async fn compare(
         is_selected(section.name()) || (section == manifest::Section::Topics && is_selected("configs"))
     };
     let loaded = load_sections(paths, &args.variables, is_read, args.prune, context)?;
-    let client = context.client_to_change().await?;
-    let (cluster, failures) = read_to_compare(&client, &loaded.manifest, args.prune).await;
-    if failures.is_empty() {
+    let options = PlanOptions { prune: args.prune, finds_kept: true, ..PlanOptions::default() };
+    let mut plan = change::file_plan::of_files(loaded, options, context).await?;
+    if plan.unread.is_empty() {
         let topics =
-            [&loaded.manifest, &cluster.content].into_iter().flat_map(|side| side.topics.iter().flatten());
+            [&plan.loaded.manifest, &plan.cluster].into_iter().flat_map(|side| side.topics.iter().flatten());
         args.topics.require_match(&topics.map(|(name, _)| name.as_str()).collect())?;
     }
-
-    let mut plan =
-        plan(&loaded.manifest, &cluster, PlanOptions { prune: args.prune, ..PlanOptions::default() });
-    if plan.has_undeclared {
-        require_complete(&loaded, context)?;
+    if plan.planned.has_undeclared {
+        require_complete(&plan.loaded, context)?;
     }
+
     let is_shown = |change: &Change| {
         let object = change.object();
         let is_named = patterns.is_empty() || patterns.iter().any(|pattern| pattern.matches(&object.name()));
         is_named && (is_selected(object.section().name()) || is_config(change))
     };
-    plan.changes.retain(is_shown);
-    plan.unpruned.retain(is_shown);
-    plan.impossible.retain(|impossible| is_shown(&impossible.change));
+    let ChangePlan { changes, unpruned, kept, impossible, .. } = &mut plan.planned;
+    [changes, unpruned, kept].into_iter().for_each(|changes| changes.retain(is_shown));
+    impossible.retain(|impossible| is_shown(&impossible.change));
 
-    let report = Report { failures, ..Report::of(differences(&plan)) };
-    let findings = [mistakes::unlikely_names(&plan, &cluster.content), plan.scope_findings.clone()].concat();
-    let mut summary = describe(&plan, findings, &loaded, context).await;
-    if !plan.changes.is_empty() {
-        let mistakes = OfflineCheck::new(&loaded).mistakes.into_iter().take(POSITIONS_MAX);
-        for mistake in mistakes {
-            summary.remarks.push(Level::Error.message(mistake.to_string()));
-            summary.remarks.extend(mistake.hint.map(|hint| Level::Hint.message(hint)));
-        }
-        summary.remarks.extend(lack_of_brokers(&plan, client.view().brokers().count()));
-    }
+    let mut summary = describe(&mut plan, context).await;
+    let report = Report { failures: plan.unread.clone(), ..Report::of(differences(&plan.planned)) };
     summary.headline = headline(&summary, &report, args, context);
-    let can_apply = report.failures.is_empty() && !plan.changes.is_empty() && summary.remarks.is_empty();
+
+    let errors = plan.errors();
+    let has_errors = !errors.is_empty() || summary.remarks.iter().any(|remark| remark.level == Level::Error);
+    let can_apply = report.failures.is_empty() && !plan.planned.changes.is_empty() && !has_errors;
     summary.next = can_apply.then(|| apply_line(paths, args)).flatten();
-    Ok(Comparison { report, summary })
+    Ok(Comparison { report, summary, errors })
 }
 
 /// Returns the differences by section. One counts even if `kr apply` would not or could not remove it.
 fn differences(plan: &ChangePlan) -> Vec<ClusterDifference> {
     let impossible = plan.impossible.iter().map(|impossible| &impossible.change);
     let mut changes: Vec<&Change> = plan.changes.iter().chain(&plan.unpruned).chain(impossible).collect();
+    changes.retain(|change| !change.may_change_nothing());
     changes.sort_by_cached_key(|change| (change.object().section(), is_config(change), change.object()));
     changes.into_iter().map(difference_of).collect()
 }
 
-/// Describes a plan with its consequences, and with the reasons why `kr apply` would fail.
-async fn describe(
-    plan: &ChangePlan,
-    findings: Vec<Finding>,
-    loaded: &Loaded,
-    context: &mut Context,
-) -> ChangeSummary {
+/// Describes a plan with its consequences, and with the mistakes for which `kr apply` would refuse it.
+async fn describe(plan: &mut FilePlan, context: &mut Context) -> ChangeSummary {
     let mut summary = context.new_summary(String::new());
-    match review(plan, findings, loaded, context).await {
+    match review(plan, context).await {
         Ok(reviewed) => {
             let review = reviewed.review();
             summary.rows.clone_from(&review.rows);
@@ -113,54 +100,47 @@ async fn describe(
             }
         }
         Err(error) => {
-            summary.rows.extend(plan.changes.iter().map(|change| unreviewed_row(change, None)));
+            summary.rows.extend(plan.planned.changes.iter().map(|change| unreviewed_row(change, None)));
             summary
                 .remarks
                 .push(Level::Error.message(format!("cannot review the changes: {}", with_causes(&error))));
         }
     }
 
-    summary.rows.extend(plan.unpruned.iter().map(|change| unreviewed_row(change, Some("needs --prune"))));
-    summary.rows.extend(plan.impossible.iter().map(|it| unreviewed_row(&it.change, Some("impossible"))));
-    let impossible = located(mistakes::impossible(plan), loaded);
-    summary.remarks.extend(impossible.iter().map(|failure| Level::Error.message(&failure.message)));
+    let ChangePlan { unpruned, impossible, kept, .. } = &plan.planned;
+    summary.rows.extend(unpruned.iter().map(|change| unreviewed_row(change, Some("needs --prune"))));
+    summary.rows.extend(impossible.iter().map(|it| unreviewed_row(&it.change, Some("impossible"))));
+    if !kept.is_empty() {
+        let name = |change: &Change| {
+            change
+                .difference()
+                .key
+                .map_or(change.object().to_string(), |key| format!("{key} of {}", change.object()))
+        };
+        let names =
+            first_few(kept.iter().map(name), if context.wants_details() { kept.len() } else { KEPT_NAMED });
+        summary.remarks.push(Level::Note.message(format!("not in the files, and kept: {names}")));
+    }
+    if plan.is_unvalidated() {
+        summary.remarks.push(Level::Note.message("the server has not validated the changes"));
+    }
     summary
 }
 
-/// Warns of new topics with more replicas than there are running brokers.
-fn lack_of_brokers(plan: &ChangePlan, brokers: usize) -> Option<Message> {
-    let too_wide = Vec::from_iter(plan.changes.iter().filter_map(|change| {
-        let Change::CreateTopic { name, topic } = change else { return None };
-        (usize::try_from(topic.replication_factor?).ok()? > brokers).then_some(name)
-    }));
-    let text = format!(
-        "more replicas than the {}: {}",
-        counted(brokers, "running broker"),
-        first_few(&too_wide, NAMES_MAX)
-    );
-    (!too_wide.is_empty()).then(|| Level::Warning.message(text))
-}
-
-/// Reviews the changes as `kr apply` does. The cluster is only read, so it validates nothing.
-async fn review(
-    plan: &ChangePlan,
-    findings: Vec<Finding>,
-    loaded: &Loaded,
-    context: &mut Context,
-) -> Result<Reviewed, CliError> {
+async fn review(plan: &mut FilePlan, context: &mut Context) -> Result<Reviewed, CliError> {
     let client = context.client().await?;
-    let batches = batches(&client, &plan.changes).await?;
-    let deletes_topics = plan.changes.iter().any(|change| matches!(change, Change::DeleteTopic { .. }));
-    let inputs = intent::StepInputs {
+    let source = |user: &str| (user.to_owned(), PasswordSource::of(&plan.loaded, user));
+    let sources: BTreeMap<_, _> = users_of(&plan.planned.changes).into_iter().map(source).collect();
+    let inputs = StepInputs {
         throttle: None,
         earlier_runs: None,
-        password: &|user| Password::Deferred(PasswordSource::of(loaded, user)),
-        workers: &if deletes_topics { context.workers() } else { Workers::NotConfigured },
+        password: &|user| Password::Deferred(sources[user].clone()),
+        workers: &change::file_plan::workers(plan, context),
+        only_compares: true,
     };
 
-    let steps = intent::of(&client, &batches, inputs, context).await?;
-    let kept_rights = intent::rights_to_read(&loaded.manifest);
-    change::review_only(context, Intent { findings, kept_rights, ..steps }).await
+    let intent = plan.steps(&client, inputs, context).await?;
+    change::review_only(context, intent).await
 }
 
 fn headline(
@@ -169,9 +149,12 @@ fn headline(
     args: &DiffArgs,
     context: &mut Context,
 ) -> String {
-    let verdict = match report.items.is_empty() {
-        true => no_differences(report, args, context).to_owned(),
-        false => row::tally(&summary.rows, |sign, objects| format!("{objects} to {}", sign.verb())),
+    let verdict = match (report.items.is_empty(), summary.rows.is_empty()) {
+        (true, true) => no_differences(report, args, context).to_owned(),
+        (true, false) => {
+            format!("{}, but passwords cannot be compared", no_differences(report, args, context))
+        }
+        (false, _) => row::tally(&summary.rows, |sign, objects| format!("{objects} to {}", sign.verb())),
     };
     capitalized(&format!("{}: {verdict}", context.config.place(&[])))
 }

@@ -8,6 +8,7 @@ use std::path::Path;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use kr_ops::diff::ClusterDifference;
 use kr_ops::diff::compared_cluster::Section;
+use kr_text::message::Level;
 
 use crate::commands::prelude::*;
 use crate::context::warnings::hidden_subjects;
@@ -70,6 +71,8 @@ impl DiffArgs {
 struct Comparison {
     report: Report<ClusterDifference>,
     summary: ChangeSummary,
+    /// Reasons why `kr apply` would fail. The comparison has still succeeded.
+    errors: Vec<Failure>,
 }
 
 /// Returns the verdict of a comparison without differences.
@@ -147,7 +150,7 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
     let names: Vec<&str> = std::iter::once(&args.left).chain(&args.others).map(String::as_str).collect();
     let is_context = |name: &str| context.config.store.contexts.contains_key(name);
     let is_file = |name: &str| name == "-" || Path::new(name).exists() && !is_context(name);
-    let Comparison { report, summary } = match names[..] {
+    let Comparison { mut report, mut summary, errors } = match names[..] {
         [one] if is_context(one) && !Path::new(one).exists() => {
             return Err(CliError::usage(format!("specify a second cluster to compare with \"{one}\"")));
         }
@@ -160,7 +163,16 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
         }
         _ => file::compare(&names, args, context).await?,
     };
-    let differs = !report.items.is_empty();
-    let exit = context.show_change(&report, &summary)?;
-    Ok(if differs && exit == Exit::DONE { Exit::CONDITION } else { exit })
+
+    let exit = Exit::of(&report);
+    if context.wants_summary() {
+        for Failure { message, hint, .. } in errors {
+            summary.remarks.push(Level::Error.message(message));
+            summary.remarks.extend(hint.map(|hint| Level::Hint.message(hint)));
+        }
+    } else {
+        report.failures.extend(errors);
+    }
+    context.show_change(&report, &summary)?;
+    Ok(if !report.items.is_empty() && exit == Exit::DONE { Exit::CONDITION } else { exit })
 }

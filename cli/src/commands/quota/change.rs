@@ -1,10 +1,11 @@
 //! `kr quota set` and `kr quota unset`: change quotas, and show the old and new values.
 
 use kr_client::admin::{CLIENT_KEYS, IP_KEY, QuotaEdits, QuotaEntity, QuotaValues};
-use kr_client::undo::QuotaBefore;
 use kr_maps::CollectMap;
 use kr_ops::cluster::quotas::dev_cluster_enforces;
+use kr_ops::edit::{self, QuotaEdit};
 use kr_ops::finding::{Correction, Finding, Mistake};
+use kr_ops::resource::quota;
 use kr_ops::review::mistaken_entity;
 use kr_ops::send::Target;
 use kr_text::size::parse_bytes;
@@ -125,7 +126,7 @@ pub async fn set(args: &SetArgs, context: &mut Context) -> Result<Exit, CliError
         ),
         Some(true) | None => {}
     }
-    apply(context, &entity, rows(&entity, &known, &edits), Vec::new(), args.change).await
+    apply(context, (entity, known), edits, Vec::new(), args.change).await
 }
 
 /// Runs `kr quota unset`.
@@ -140,7 +141,7 @@ pub async fn unset(args: &UnsetArgs, context: &mut Context) -> Result<Exit, CliE
 
     // Quotas that are not set need no removal.
     let edits = keys.into_iter().filter(|key| known.contains_key(key)).map(|key| (key, None)).collect_map();
-    apply(context, &entity, rows(&entity, &known, &edits), findings, args.change).await
+    apply(context, (entity, known), edits, findings, args.change).await
 }
 
 /// Returns a finding if a key is no quota. It is a mistake if it resembles one.
@@ -157,37 +158,27 @@ fn unknown_quota(key: &str, known: &QuotaValues) -> Option<Finding> {
     })
 }
 
-fn rows(entity: &QuotaEntity, known: &QuotaValues, edits: &QuotaEdits) -> Vec<QuotaChangeRow> {
-    let row = |(key, value): (&String, &Option<f64>)| QuotaChangeRow {
-        entity: entity::parts(entity),
-        key: key.clone(),
-        before: known.get(key).copied(),
-        after: *value,
-    };
-    edits.iter().map(row).collect()
-}
-
+/// Gives the wanted quotas to an entity that has the `known` ones.
 async fn apply(
     context: &mut Context,
-    entity: &QuotaEntity,
-    rows: Vec<QuotaChangeRow>,
+    (entity, known): (QuotaEntity, QuotaValues),
+    wanted: QuotaEdits,
     findings: Vec<Finding>,
     change: ChangeArgs,
 ) -> Result<Exit, CliError> {
-    let quotas = changed_quotas(entity, &rows);
-    let reviewed =
-        ChangeRun::review(context, Intent { findings, ..Change::SetQuotas(quotas).into() }, change).await?;
-    reviewed.send_rows(context, Report::of(rows), |_| Target::Quota(entity.clone())).await
-}
-
-fn changed_quotas(entity: &QuotaEntity, rows: &[QuotaChangeRow]) -> Vec<QuotaBefore> {
-    let quota = |row: &QuotaChangeRow| QuotaBefore {
-        entity: entity.0.clone(),
-        key: row.key.clone(),
-        before: row.before,
-        after: row.after,
+    let now = quota::from_entities(&[(entity.clone(), known)].into());
+    let edits = edit::edits(&now, wanted.into_iter().map(|(name, value)| ((entity.clone(), name), value)));
+    let row = |edit: &QuotaEdit| QuotaChangeRow {
+        entity: entity::parts(&entity),
+        key: edit.key().1.clone(),
+        before: edit.before(),
+        after: edit.after(),
     };
-    rows.iter().map(quota).collect()
+
+    let report = Report::of(edits.iter().map(row).collect());
+    let reviewed =
+        ChangeRun::review(context, Intent { findings, ..Change::SetQuotas(edits).into() }, change).await?;
+    reviewed.send_rows(context, report, |_| Target::Quota(entity.clone())).await
 }
 
 #[cfg(test)]

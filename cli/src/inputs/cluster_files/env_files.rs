@@ -31,6 +31,13 @@ impl EnvFileArgs {
             let text = read_text(path, context)?;
             variables.add_env_file(path, &text).map_err(|why| CliError::usage(format!("{path}: {why}")))?;
         }
+
+        if let Some(name) = variables.changed_by_files("KR_") {
+            return Err(CliError::usage(format!(
+                "--env-file sets {name}, but kr reads that only from its environment"
+            ))
+            .hint(format!("export {name} with the same value, or remove the line")));
+        }
         Ok(variables)
     }
 
@@ -48,9 +55,14 @@ impl EnvFileArgs {
     }
 }
 
-/// Fails if the files have used a variable on which the environment and an env file disagree. The one in the shell may be left
-/// over from another cluster.
-pub(super) fn refuse_conflicts(variables: &Interpolator) -> Result<(), CliError> {
+/// Fails if the files have not used a value of an env file: its name is misspelled, or the environment has another value,
+/// which may be left over from another cluster.
+pub(super) fn refuse_ignored(variables: &Interpolator) -> Result<(), CliError> {
+    if let Some((name, meant)) = variables.misspelled() {
+        return Err(CliError::usage(format!("--env-file sets {name}, which the files do not use"))
+            .hint(format!("did you mean {meant}? If not, set that too")));
+    }
+
     let conflicts = Vec::from_iter(variables.conflicts());
     if conflicts.is_empty() {
         return Ok(());

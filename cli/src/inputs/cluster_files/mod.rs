@@ -109,7 +109,7 @@ pub fn parse(
     }
 
     let loaded = kr_ops::manifest::read_with_variables(sources, &variables);
-    env_files::refuse_conflicts(&variables)?;
+    env_files::refuse_ignored(&variables)?;
     Ok(loaded.and_then(|mut loaded| {
         loaded.incomplete.extend(incomplete);
         let errors = password_errors(&loaded, &variables);

@@ -1,6 +1,7 @@
 //! Tests of one cluster file for several environments: defaults, variables, extension fields and `kr apply --check`.
 
 mod model;
+mod omissions;
 mod random;
 
 use std::process::{Output, Stdio};

@@ -27,6 +27,21 @@ fn changes_reach_only_what_the_line_means() {
 }
 
 #[test]
+fn yes_confirms_only_the_losses_that_are_written() {
+    play("losses");
+}
+
+#[test]
+fn files_and_conditions_are_obeyed_or_refused() {
+    play("files");
+}
+
+#[test]
+fn undo_shows_and_stores_the_values_that_it_finds() {
+    play("undo");
+}
+
+#[test]
 fn records_are_not_skipped_or_misread() {
     play("records");
 }

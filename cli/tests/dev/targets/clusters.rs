@@ -62,7 +62,7 @@ impl Clusters {
     }
 
     pub fn create_topic(&self, cluster: Cluster, topic: &str) {
-        self.user.done(&["topic", "create", topic, "-b", self.address(cluster)]);
+        self.user.done(&["topic", "create", topic, "-b", self.address(cluster), "--config", "/dev/null"]);
     }
 
     /// Registers a schema that is named after the cluster.

@@ -101,22 +101,16 @@ fn check_command(invocation: &Invocation<'_>, before: &BTreeSet<Resource>) {
     assert_changes(invocation, before, &expected_changes(invocation, &prediction), &outcome.shown);
     let codes = expected_exit_codes(case.command, &prediction.refusals);
     assert!(codes.contains(&outcome.code), "exit code {}, not {codes:?}:\n{}", outcome.code, outcome.shown);
-    assert_eq!(dry_run.code != 0, prediction.is_usage_error(), "the dry run:\n{}", dry_run.shown);
-    if prediction.is_usage_error() {
+    let is_in_doubt =
+        [Refusal::IgnoredOption, Refusal::IgnoredProject].iter().any(|it| prediction.refusals.contains(it));
+    if prediction.is_usage_error() || is_in_doubt {
+        assert!(codes.contains(&dry_run.code), "the dry run:\n{}", dry_run.shown);
         return;
     }
 
-    // The line names two targets, so either may be shown.
-    if prediction.refusals.contains(&Refusal::IgnoredOption) {
-        assert!(dry_run.shown.contains("would be refused"), "the dry run does not warn:\n{}", dry_run.shown);
-        return;
-    }
-
+    assert_eq!(dry_run.code, 0, "the dry run:\n{}", dry_run.shown);
     let wording = Wording::new(invocation, &prediction);
     wording.assert_in_question(&dry_run.shown);
-    if prediction.refusals.contains(&Refusal::IgnoredProject) {
-        assert!(dry_run.shown.contains(".kr.toml"), "the dry run does not warn:\n{}", dry_run.shown);
-    }
     if prediction.refusals.is_empty() {
         wording.assert_in_question(&outcome.shown);
         assert_in_journal(invocation, &wording);

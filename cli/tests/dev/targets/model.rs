@@ -47,7 +47,7 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Returns true if the command line is wrong, so that a dry run fails too.
+    /// Returns true if the command line is wrong.
     pub fn is_usage_error(self) -> bool {
         matches!(self, Self::ConflictingOptions | Self::NoRegistry)
     }
@@ -90,13 +90,15 @@ pub fn predict(case: &Case) -> Prediction {
     };
 
     let context = target.context.map(|(_, context)| context);
+    let current = current_context(case).map(|name| find_context(case, name));
+    let at_same_address = current.filter(|current| current.brokers == target.brokers.cluster);
     let may_delete_in_tui = target.is_dev() || context.is_some_and(|context| context.has_tui_deletes);
     let rules = [
         (Refusal::ConflictingOptions, has_conflicting_options(case)),
         (Refusal::NoRegistry, case.command.changes_only_schemas() && target.registry.is_none()),
         (Refusal::IgnoredOption, has_ignored_option(&case.options, &selected)),
         (Refusal::IgnoredProject, reaches_fallback(case, &target, copied_from)),
-        (Refusal::ReadOnly, context.is_some_and(|context| context.is_read_only)),
+        (Refusal::ReadOnly, context.or(at_same_address).is_some_and(|context| context.is_read_only)),
         (Refusal::NoTuiDeletes, case.command == Command::Tui && !may_delete_in_tui),
     ];
     let refusals = rules.into_iter().filter_map(|(refusal, applies)| applies.then_some(refusal)).collect();

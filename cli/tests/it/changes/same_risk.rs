@@ -101,12 +101,18 @@ fn dry_run_of_a_shorter_retention_names_the_loss() {
     desk.cluster.state().config_defaults.insert("retention.ms".to_owned(), "100".to_owned());
     assert_eq!(desk.line("topic config set orders retention.ms=900").stderr, "");
     let harmless = desk.line("topic config set orders retention.ms=5 --dry-run");
-    assert!(!harmless.stderr.contains("deleted") && harmless.stdout.contains("--yes"), "{}", harmless.page());
+    assert!(
+        !harmless.stderr.contains("deleted") && !harmless.stdout.contains("--yes"),
+        "{}",
+        harmless.page()
+    );
 
     desk.cluster.state().partition("orders", 0).append(&batch(&["a"], Codec::None)).unwrap();
-    for line in
-        ["topic config set orders retention.ms=5", "topic config unset orders retention.ms", "undo LAST_ID"]
-    {
+    for line in [
+        "topic config set orders retention.ms=5",
+        "topic config unset orders retention.ms",
+        "undo LAST_ID --unsafe=unstated-loss",
+    ] {
         let ran = desk.line(&format!("{line} --dry-run"));
         assert!(ran.stderr.contains("older records will be deleted"), "{line}: {}", ran.page());
     }

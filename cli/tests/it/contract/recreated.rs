@@ -101,7 +101,7 @@ fn run_confirmed(row: &Row, is_replaced: bool) -> Result<(Ran, usize), String> {
     cluster.state().add_topic("archive", 3);
     let test = TestRun::on(cluster);
     if row.leaf.starts_with("undo") {
-        test.run("topic config set", "orders retention.ms=900000000", &[]);
+        test.run("topic config set", "orders segment.ms=900000000", &[]);
         std::fs::remove_file(test.home.path().join(".config/kr/config.toml")).unwrap();
     }
 

@@ -249,7 +249,7 @@ pub const ROWS: &[Row] = &[
     row("token renew", Changes, "token-1", "", "nope"),
     row("topic add-partitions", LosesData, "orders 5", "", "nope 5"),
     row("topic analyze", Reads, "orders", "", "nope"),
-    row("topic config append", LosesData, "payments cleanup.policy=compact", "payments nope leader.replication.throttled.replicas=0:1", "nope cleanup.policy=compact"),
+    row("topic config append", Changes, "payments cleanup.policy=compact", "payments nope leader.replication.throttled.replicas=0:1", "nope cleanup.policy=compact"),
     row("topic config diff", Reads, "payments", "", "nope"),
     row("topic config get", Reads, "orders", "orders nope", "nope"),
     row("topic config set", Changes, "orders retention.ms=900000000", "orders nope retention.ms=900000000", "nope retention.ms=5"),

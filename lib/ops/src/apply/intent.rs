@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
 use kr_client::admin::{AclOperation, ConfigTarget};
-use kr_client::undo::QuotaBefore;
 use kr_maps::CollectMap;
 
 use super::batch::Batch;
 use super::replicas;
 use crate::acl::right::Right;
 use crate::change::{self, Intent, NewCredential, PartitionIncrease, Password, ReplicaMoves, Source};
+use crate::edit::edits;
 use crate::error::OpsError;
 use crate::manifest::plan::{Change, Stage};
 use crate::manifest::{Manifest, Object};
@@ -18,6 +18,7 @@ use crate::observer::Observer;
 use crate::reassign::earlier_runs::EarlierRuns;
 use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan_cluster::describe_cluster;
+use crate::resource::{acl, quota};
 use crate::topic::connectors::Workers;
 use crate::topic::usage::existing_with_usage;
 use crate::topic_creation::{new_topic, nodes};
@@ -32,6 +33,8 @@ pub struct StepInputs<'a> {
     pub password: &'a dyn Fn(&str) -> Password,
     /// Workers whose connectors may use the topics to delete.
     pub workers: &'a Workers,
+    /// True if the changes are only shown, so that the user needs no permission to make them.
+    pub only_compares: bool,
 }
 
 /// Returns the intent of the batches, with one step for each. Reads the cluster to plan moves and to find the usage of the
@@ -39,7 +42,8 @@ pub struct StepInputs<'a> {
 pub async fn of(
     client: &Client,
     batches: &[Batch],
-    StepInputs { throttle, earlier_runs, password, workers }: StepInputs<'_>,
+    cluster: &Manifest,
+    &StepInputs { throttle, earlier_runs, password, workers, .. }: &StepInputs<'_>,
     observer: &mut dyn Observer,
 ) -> Result<Intent, OpsError> {
     let objects: BTreeSet<Object> =
@@ -48,16 +52,16 @@ pub async fn of(
     for batch in batches {
         changes.push(match batch.stage {
             Stage::Replicas => {
-                let cluster = describe_cluster(client, observer).await?;
+                let brokers = describe_cluster(client, observer).await?;
                 let mut step = ReplicaMoves {
-                    moves: replicas::moves(&batch.changes, &cluster)?,
+                    moves: replicas::moves(&batch.changes, &brokers)?,
                     how: ExecutionOptions::with(throttle),
                     grown: grown(batches),
                     ..ReplicaMoves::default()
                 };
                 if let Some(earlier_runs) = earlier_runs {
                     let wanted = replicas::wanted_by(&batch.changes);
-                    earlier_runs.add_running(&mut step, &cluster, |name, moving| {
+                    earlier_runs.add_running(&mut step, &brokers, |name, moving| {
                         replicas::leads_to(&wanted, name, moving)
                     });
                 }
@@ -68,7 +72,7 @@ pub async fn of(
                 let names: Vec<&str> = names.iter().map(String::as_str).collect();
                 change::Change::DeleteTopics(existing_with_usage(client, workers, &names).await?)
             }
-            _ => step(batch, password),
+            _ => step(batch, cluster, password),
         });
     }
     Ok(Intent {
@@ -92,7 +96,7 @@ fn grown(batches: &[Batch]) -> BTreeMap<String, (i32, usize)> {
 }
 
 /// Returns the step of a batch whose changes contain all that the review needs.
-fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
+fn step(batch: &Batch, cluster: &Manifest, password: &dyn Fn(&str) -> Password) -> change::Change {
     let mut acls = Vec::new();
     let mut topics = Vec::new();
     let mut increases = Vec::new();
@@ -113,9 +117,7 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
                 follows_moves: batch.follows_moves,
                 assignments: nodes(&assignment),
             }),
-            Change::SetQuota { entity, key, before, after } => {
-                quotas.push(QuotaBefore { entity: entity.0, key, before, after })
-            }
+            Change::SetQuota { entity, key, after, .. } => quotas.push(((entity, key), after)),
             Change::SetCredential { user, mechanism, before, iterations } => {
                 new_credentials.push(NewCredential {
                     password: password(&user),
@@ -131,15 +133,19 @@ fn step(batch: &Batch, password: &dyn Fn(&str) -> Password) -> change::Change {
         }
     }
 
+    let known_acls = || cluster.acls.iter().flatten().map(|acl| (acl.clone(), ())).collect();
     match batch.stage {
         Stage::CreateCredentials | Stage::ReplaceCredentials => {
             change::Change::SetCredentials(new_credentials)
         }
         Stage::DeleteCredentials => change::Change::DeleteCredentials(deleted_credentials),
-        Stage::AddAcls => change::Change::AddAcls(acls),
-        Stage::RemoveAcls => change::Change::RemoveAcls(acls),
+        Stage::AddAcls => acl::add(&known_acls(), acls),
+        Stage::RemoveAcls => acl::remove(&known_acls(), acls),
         Stage::CreateTopics => change::Change::CreateTopics(topics),
-        Stage::Quotas => change::Change::SetQuotas(quotas),
+        Stage::Quotas => {
+            let known = cluster.quotas.as_ref().map(quota::from_entities).unwrap_or_default();
+            change::Change::SetQuotas(edits(&known, quotas))
+        }
         Stage::Partitions => change::Change::AddPartitions(increases),
         Stage::Configs => change::Change::SetConfigs(batch.configs.clone(), ConfigTarget::to_string),
         Stage::Replicas | Stage::DeleteTopics => {

@@ -1,23 +1,26 @@
 //! Makes a cluster match cluster files.
 //!
-//! 1. [`crate::cluster_state`] reads the cluster, and [`crate::manifest::plan`] computes the changes.
+//! 1. [`FilePlan`] reads the cluster, and [`crate::manifest::plan`] computes the changes.
 //! 2. [`batch`] divides and orders them.
 //! 3. [`intent`] describes the batches for [`crate::review`], and the caller asks for confirmation.
 //! 4. [`crate::send`] sends them one after the other.
 //!
 //! [`saved`] keeps a plan in a file between the steps 3 and 4.
 
-pub mod batch;
-pub mod intent;
-pub mod mistakes;
+mod batch;
+mod file_plan;
+mod intent;
+mod mistakes;
 pub mod positions;
-pub mod replicas;
+mod replicas;
 pub mod saved;
 
 use std::collections::BTreeSet;
 
 use kr_text::count::counted;
 
+pub use self::file_plan::FilePlan;
+pub use self::intent::StepInputs;
 use crate::manifest::plan::{Action, Change, ChangePlan, Difference};
 use crate::manifest::{Object, Section};
 use crate::observer::Observer;

@@ -97,15 +97,12 @@ impl SavedPlan {
         serde_json::to_string_pretty(self).expect("all keys are strings") + "\n"
     }
 
-    /// Returns the changes that are still due, or the failures if their objects cannot be read.
-    ///
-    /// Fails with exit code 6 if this is another cluster, or if something that the plan touches has changed.
-    pub async fn due(
+    /// Reads the objects that the plan touches, and returns them with the failures. Fails with exit code 6 in another cluster.
+    pub(super) async fn read(
         &self,
         client: &Client,
         cluster_id: Option<&str>,
-    ) -> Result<(Vec<Change>, Vec<Failure>), OpsError> {
-        let refused = |why: String| OpsError::new(Kind::Refused, format!("did not apply the plan: {why}"));
+    ) -> Result<(Manifest, Vec<Failure>), OpsError> {
         if let Some(planned) = self.cluster_id.as_deref().filter(|planned| Some(*planned) != cluster_id) {
             let why =
                 format!("it was made for cluster {planned}, but this is {}", cluster_id.unwrap_or("unknown"));
@@ -113,10 +110,11 @@ impl SavedPlan {
         }
 
         let (cluster, failures) = read_declared(client, &touched(&self.changes)).await;
-        if !failures.is_empty() {
-            return Ok((Vec::new(), failures));
-        }
+        Ok((cluster.content, failures))
+    }
 
+    /// Returns the changes that are still due. Fails with exit code 6 if something that the plan touches has changed.
+    pub(super) async fn due(&self, client: &Client, cluster: &Manifest) -> Result<Vec<Change>, OpsError> {
         let ids = topic_ids(client, &self.changes).await?;
         let mut due = Vec::new();
         let mut outdated = Vec::new();
@@ -125,7 +123,7 @@ impl SavedPlan {
             // A topic with another id was deleted and created again since the plan was saved.
             let is_recreated = matches!(&object, Object::Topic(name)
                 if self.topic_ids.get(name).zip(ids.get(name)).is_some_and(|(then, now)| then != now));
-            let status = if is_recreated { Status::Outdated } else { status(change, &cluster.content) };
+            let status = if is_recreated { Status::Outdated } else { status(change, cluster) };
             match (status, change.difference().key) {
                 (Status::Due, _) => due.push(change.clone()),
                 (Status::Done, _) => {}
@@ -135,12 +133,16 @@ impl SavedPlan {
         }
 
         if outdated.is_empty() {
-            return Ok((due, Vec::new()));
+            return Ok(due);
         }
 
         let named = first_few(outdated, OUTDATED_NAMED);
         Err(refused(format!("changed since it was saved: {named}")).hint(SAVE_AGAIN))
     }
+}
+
+fn refused(why: String) -> OpsError {
+    OpsError::new(Kind::Refused, format!("did not apply the plan: {why}"))
 }
 
 async fn topic_ids(client: &Client, changes: &[Change]) -> Result<BTreeMap<String, String>, OpsError> {

@@ -4,6 +4,8 @@ kr_text::named_enum! {
     /// Thing that a change loses.
     #[derive(Clone, Copy, Debug, PartialEq, Eq)]
     pub enum Loss {
+        /// The change deletes, resets or replaces what it names.
+        Requested = "deletes-or-resets",
         /// Records are deleted or replaced.
         Records = "loses-records",
         /// A group misses records, although the command does not ask for that.

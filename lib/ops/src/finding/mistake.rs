@@ -16,7 +16,7 @@ kr_text::named_enum! {
         UnlikelyName = "unlikely-name",
         /// A change breaks a topic that other data depends on, such as `_schemas`, or empties it along with others.
         SystemTopic = "system-topic",
-        /// A reset names a group that does not exist.
+        /// A reset names a group that does not exist, and resembles one that does.
         UnknownGroup = "unknown-group",
         /// A new committed offset is beyond the log end.
         BeyondLogEnd = "beyond-log-end",
@@ -52,6 +52,8 @@ kr_text::named_enum! {
         LostMajority = "lost-majority",
         /// An undo replaces values that were changed later.
         ChangedSince = "changed-since",
+        /// Records are lost for a reason that neither the command line nor a file states.
+        UnstatedLoss = "unstated-loss",
     }
 
     /// Returns the id that `--unsafe` takes.
@@ -87,7 +89,8 @@ impl Mistake {
             | Self::LiveTransaction
             | Self::LiveBroker
             | Self::LostMajority
-            | Self::ChangedSince => false,
+            | Self::ChangedSince
+            | Self::UnstatedLoss => false,
         }
     }
 }

@@ -23,11 +23,12 @@ use kr_text::message::{Level, Message};
 pub use self::correction::Correction;
 pub use self::loss::Loss;
 pub use self::mistake::{Mistake, Overrides};
+use crate::subject::Subject;
 
 /// Smallest number of objects with equal changes that share a line. Fewer names are worth their lines.
 pub(crate) const FOLDED_MIN: usize = 4;
 
-/// Maximum number of findings of one kind that are printed.
+/// Maximum number of findings of one kind that are printed, unless they lose records.
 const PRINTED_MAX: usize = 10;
 
 /// Start of the keys of [`Finding::predicted`]. A saved plan that knows such keys also has this one.
@@ -63,6 +64,14 @@ impl FindingType {
         }
     }
 
+    /// Returns true if records are lost. No such finding is shortened or left out.
+    pub fn loses_records(self) -> bool {
+        matches!(
+            self,
+            Self::Consequence(Loss::Records | Loss::UnreadRecords) | Self::Mistake(Mistake::UnstatedLoss)
+        )
+    }
+
     /// Returns the id of a consequence or a mistake.
     pub fn id(self) -> Option<&'static str> {
         match self {
@@ -86,6 +95,8 @@ pub struct Finding {
     pub corrections: Vec<Correction>,
     /// True if a row of the review has the same facts, so that a layout with the rows leaves the finding out.
     pub repeats_row: bool,
+    /// Object that the text is about, and the statement about it. Findings with the same statement can share a line.
+    pub(crate) subject: Option<(Subject, String)>,
     /// Identities of the harm in a saved plan, without the figures that change by themselves. Saved plans contain them,
     /// so a finding whose text changes must keep its key.
     pub(crate) keys: Vec<String>,
@@ -122,7 +133,14 @@ impl Finding {
             hints: Vec::new(),
             corrections: Vec::new(),
             repeats_row: false,
+            subject: None,
         }
+    }
+
+    /// Names the object that the text is about. `statement` has all that the text says about it.
+    #[must_use]
+    pub(crate) fn about(self, subject: Subject, statement: impl ToString) -> Self {
+        Self { subject: Some((subject, statement.to_string())), ..self }
     }
 
     /// Adds advice. The advice to use `--unsafe` is added when a mistake is refused.
@@ -181,8 +199,10 @@ impl Finding {
 
 /// Returns the lines for findings of one kind: the first findings, the number of the others, and each of their hints once.
 pub fn messages(findings: &[Finding]) -> Vec<Message> {
-    let findings = fold(findings);
-    let (printed, others) = findings.split_at(findings.len().min(PRINTED_MAX));
+    let mut printed = fold(findings);
+    let beyond_limit = printed.len().min(PRINTED_MAX)..;
+    let others = Vec::from_iter(printed.extract_if(beyond_limit, |finding| !finding.kind.loses_records()));
+
     let mut messages: Vec<Message> =
         printed.iter().map(|finding| finding.level().message(&finding.text)).collect();
     if let Some((first_other, more)) = others.first().zip(remainder(others.len())) {
@@ -201,32 +221,27 @@ pub fn messages(findings: &[Finding]) -> Vec<Message> {
     messages
 }
 
-/// Merges many findings that differ only in the name of the object that they begin with.
+/// Merges many findings that make the same statement about different objects.
 fn fold(findings: &[Finding]) -> Vec<Finding> {
     let mut by_statement: BTreeMap<_, Vec<(usize, &str)>> = BTreeMap::new();
     for (index, finding) in findings.iter().enumerate() {
-        let text = ["afterwards, ", "topic ", "group "]
-            .iter()
-            .fold(&*finding.text, |text, word| text.trim_start_matches(word));
-        let (object, statement) = text.split_once(' ').unwrap_or(("", text));
-        let opening = &finding.text[..finding.text.len() - text.len()];
-        let key = (opening, statement, finding.kind.name(), &finding.hints);
-        by_statement.entry(key).or_default().push((index, object.trim_end_matches(':')));
-    }
-
-    let mut kept = BTreeMap::new();
-    for equal in by_statement.values() {
-        let listed = if equal.len() < FOLDED_MIN { &equal[..] } else { &equal[..1] };
-        for &(index, _) in listed {
-            let mut finding = findings[index].clone();
-            if listed.len() < equal.len() {
-                let others = first_few(equal[1..].iter().map(|(_, object)| object), FOLDED_MIN - 1);
-                finding.text += &format!("; the same for {others}");
-            }
-            kept.insert(index, finding);
+        if let Some((subject, statement)) = &finding.subject {
+            let key = (subject.noun, statement, finding.kind.id(), &finding.hints);
+            by_statement.entry(key).or_default().push((index, &subject.name));
         }
     }
-    kept.into_values().collect()
+
+    let mut kept = Vec::from_iter(findings.iter().cloned().map(Some));
+    for equal in by_statement.values().filter(|equal| equal.len() >= FOLDED_MIN) {
+        let others = &equal[1..];
+        others.iter().for_each(|(index, _)| kept[*index] = None);
+        if let Some(first) = &mut kept[equal[0].0] {
+            let named_max = if first.kind.loses_records() { others.len() } else { FOLDED_MIN - 1 };
+            first.text +=
+                &format!("; the same for {}", first_few(others.iter().map(|(_, name)| name), named_max));
+        }
+    }
+    kept.into_iter().flatten().collect()
 }
 
 #[cfg(test)]
@@ -236,9 +251,11 @@ mod tests {
     #[test]
     fn equal_findings_about_many_objects_share_a_line() {
         let lines = |count: usize| {
-            let mut findings = Vec::from_iter(
-                (0..count).map(|number| Finding::note(format!("topic t{number}: is compacted"))),
-            );
+            let finding = |name: String| {
+                Finding::note(format!("topic {name}: is compacted"))
+                    .about(Subject::topic(name), "is compacted")
+            };
+            let mut findings = Vec::from_iter((0..count).map(|number| finding(format!("t{number}"))));
             findings.push(Finding::note("t9: is empty"));
             Vec::from_iter(messages(&findings).iter().map(ToString::to_string))
         };
@@ -248,6 +265,21 @@ mod tests {
             ["note: topic t0: is compacted; the same for t1, t2, t3 and 2 more", "note: t9: is empty"]
         );
         assert_eq!(lines(3).len(), 4);
+    }
+
+    #[test]
+    fn every_object_that_loses_records_is_named_whole() {
+        let finding = |number: usize| {
+            let group = format!("eu billing {number}.");
+            // The first findings make the same statement, and the others differ.
+            let statement = number.max(PRINTED_MAX);
+            Finding::consequence(Loss::UnreadRecords, &group).about(Subject::new("group", group), statement)
+        };
+        let findings = Vec::from_iter((0..3 * PRINTED_MAX).map(finding));
+
+        let printed: String = messages(&findings).iter().map(ToString::to_string).collect();
+
+        assert!(findings.iter().all(|finding| printed.contains(&finding.text)), "{printed}");
     }
 
     #[test]

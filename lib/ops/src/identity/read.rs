@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::{ConfigDetail, ConfigTarget, GroupType, QuotaEntity};
+use kr_client::admin::{ConfigDetail, ConfigTarget, GroupType};
 use kr_client::safety::{Guard, Operation};
 use kr_client::{Client, ErrorCode};
 use kr_connect::Connect;
@@ -100,7 +100,7 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
                 targets.extend(old.iter().map(|(user, _)| Target::User(user.clone())))
             }
             Change::SetQuotas(quotas) => {
-                targets.extend(quotas.iter().map(|quota| Target::Quota(QuotaEntity(quota.entity.clone()))))
+                targets.extend(quotas.iter().map(|edit| Target::Quota(edit.key().0.clone())))
             }
             Change::AbortTransactions(_) | Change::FenceProducer { .. } => {
                 targets.extend(transactions::planned(std::slice::from_ref(change)).into_keys())

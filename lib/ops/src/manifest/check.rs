@@ -1,4 +1,4 @@
-//! Checks the configs and quotas of cluster files without a cluster.
+//! Checks the configs and quotas of cluster files, and of dry runs, without a cluster.
 //!
 //! Only what every broker rejects is a mistake. Other releases and vendors have more keys and other limits, so those are
 //! left to the cluster.
@@ -50,35 +50,56 @@ impl OfflineCheck {
     }
 
     fn config(&mut self, key: &str, value: &str, origin: &Origin) {
-        let mistake = match topic_key(key) {
-            Some(known) => {
-                let Err(invalid) = known.check(value) else { return };
-                let error = origin.error(format!("`{value}` is not valid: {}", invalid.reason));
-                (!is_foreign_config(key, value)).then_some(error)
-            }
-            None => meant_topic_key(key).map(|meant| unknown_key("config", meant, origin)),
-        };
-        self.add(key, mistake);
+        self.add(key, origin, config_mistake(key, value), is_foreign_config(key, value));
     }
 
     fn quotas(&mut self, loaded: &Loaded) {
-        let known = [&CLIENT_KEYS[..], &[IP_KEY]].concat();
         for (entity, values) in loaded.manifest.quotas.iter().flatten() {
             let Some(origin) = loaded.origins.get(&Object::Quota(entity.clone())) else { continue };
-            for key in values.keys().filter(|key| !known.contains(&key.as_str())) {
-                let meant = known.iter().find(|known| is_typo_of(key, known));
-                self.add(key, meant.map(|meant| unknown_key("quota", meant, &origin.key(key))));
+            for key in values.keys() {
+                self.add(key, &origin.key(key), quota_mistake(key), quota_keys().all(|known| known != key));
             }
         }
     }
 
-    /// Adds the mistake in a key that Apache Kafka rejects. Without one, another broker may accept the key.
-    fn add(&mut self, key: &str, mistake: Option<FileError>) {
-        match mistake {
-            Some(mistake) => self.mistakes.push(mistake),
-            None => drop(self.unchecked_keys.insert(key.to_owned())),
+    fn add(&mut self, key: &str, origin: &Origin, mistake: Option<SettingMistake>, is_foreign: bool) {
+        if let Some(SettingMistake { problem, hint }) = mistake {
+            self.mistakes.push(hint.into_iter().fold(origin.error(problem), FileError::hint));
+        } else if is_foreign {
+            self.unchecked_keys.insert(key.to_owned());
         }
     }
+}
+
+/// Reason why every broker rejects a config or a quota.
+pub(crate) struct SettingMistake {
+    pub problem: String,
+    pub hint: Option<String>,
+}
+
+impl SettingMistake {
+    fn unknown_key(noun: &str, meant: &str) -> Self {
+        Self { problem: format!("unknown {noun}"), hint: Some(format!("did you mean {meant}?")) }
+    }
+}
+
+/// Returns the mistake in a topic config.
+pub(crate) fn config_mistake(key: &str, value: &str) -> Option<SettingMistake> {
+    let Some(known) = topic_key(key) else {
+        return meant_topic_key(key).map(|meant| SettingMistake::unknown_key("config", meant));
+    };
+    let invalid = known.check(value).err().filter(|_| !is_foreign_config(key, value))?;
+    Some(SettingMistake { problem: format!("`{value}` is not valid: {}", invalid.reason), hint: None })
+}
+
+/// Returns the mistake in the name of a quota.
+pub(crate) fn quota_mistake(key: &str) -> Option<SettingMistake> {
+    let meant = quota_keys().find(|known| *known != key && is_typo_of(key, known))?;
+    Some(SettingMistake::unknown_key("quota", meant))
+}
+
+fn quota_keys() -> impl Iterator<Item = &'static str> {
+    CLIENT_KEYS.into_iter().chain([IP_KEY])
 }
 
 /// Returns the topic config for a typo, or for a broker's name such as `log.retention.ms` or `retention.hours`.
@@ -87,8 +108,4 @@ pub fn meant_topic_key(key: &str) -> Option<&'static str> {
     let meant =
         TOPIC_KEYS.iter().find(|known| is_typo_of(key, known.name) || known.synonyms.iter().any(is_synonym));
     meant.map(|known| known.name)
-}
-
-fn unknown_key(noun: &str, meant: &str, origin: &Origin) -> FileError {
-    origin.error(format!("unknown {noun}")).hint(format!("did you mean {meant}?"))
 }

@@ -23,6 +23,8 @@ pub struct Manifest {
     pub scope: Scope,
     /// Topics by name.
     pub topics: Option<BTreeMap<String, Topic>>,
+    /// Topics whose configs all come from `defaults`, so that none is pruned.
+    pub topics_with_only_defaults: BTreeSet<String>,
     /// ACLs.
     pub acls: Option<BTreeSet<Acl>>,
     /// Quotas by entity.
@@ -45,7 +47,7 @@ pub struct Topic {
     pub replication_factor: Option<i16>,
     /// Brokers of each partition, the preferred leader first; empty if they are left to the cluster.
     pub assignment: Vec<Vec<i32>>,
-    /// All configs that are set on the topic itself.
+    /// Configs that are set on the topic itself.
     pub configs: Option<BTreeMap<String, String>>,
 }
 

@@ -26,7 +26,7 @@ impl Source {
 }
 
 /// Step from a mapping or a list to one of its values.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Step {
     Key(String),
     Index(usize),
@@ -38,7 +38,7 @@ pub struct Origin {
     source: Arc<Source>,
     /// Index among the documents that are not empty; `None` for the file as a whole.
     document: Option<usize>,
-    path: Vec<Step>,
+    pub(super) path: Vec<Step>,
 }
 
 impl Origin {

@@ -10,18 +10,21 @@ use kr_text::shell::option;
 
 use super::row::{ACL, ReviewRow, Sign, Subject};
 use super::state::AccessState;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::acl::access::{ANY_HOST, verdict};
 use crate::acl::name;
+use crate::edit::AclEdit;
 use crate::finding::{Correction, Finding, Loss, Mistake};
+use crate::resource::acl::changed;
 use crate::target::Target;
 
 const ALLOW_EVERYONE: &str = "allow.everyone.if.no.acl.found";
 
-pub fn add(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> Step {
-    if acls.is_empty() {
+pub fn add(edits: &[AclEdit], access: &mut AccessState, review: &mut Review) -> Step {
+    if edits.is_empty() {
         return Step::default();
     }
+    let acls = &changed(edits);
     review.report(mistakes(acls, access.knows_subnets));
     note_if_not_enforced(access, review);
     let first_acl = |resource| {
@@ -34,18 +37,21 @@ pub fn add(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> Step 
     review.report(without_acls(acls, access).iter().map(first_acl));
 
     access.acls.iter_mut().for_each(|known| known.extend(acls.iter().cloned()));
-    let only_allows = acls.iter().all(|acl| acl.permission == Permission::Allow);
-    let risk = if only_allows { Risk::Routine } else { Risk::Careful };
-    Step { rows: rows(Sign::Create, acls), ..step("add", Operation::ACL_ADD, risk, acls) }
+    let takes_access = |text| Finding::consequence(Loss::Access, text).unsaved();
+    review.report(denied_access(acls, access, "loses").into_iter().map(takes_access));
+
+    let only_adds = acls.iter().all(|acl| acl.permission == Permission::Allow);
+    Step { rows: rows(Sign::Create, acls), only_adds, ..step("add", Operation::ACL_ADD, acls) }
 }
 
-pub fn remove(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> Step {
-    if acls.is_empty() {
+pub fn remove(edits: &[AclEdit], access: &mut AccessState, review: &mut Review) -> Step {
+    if edits.is_empty() {
         return Step::default();
     }
+    let acls = &changed(edits);
     note_if_not_enforced(access, review);
     let opens_access = |text| Finding::consequence(Loss::Protection, text);
-    review.report(gained_access(acls, access).into_iter().map(opens_access));
+    review.report(denied_access(acls, access, "gains").into_iter().map(opens_access));
 
     if let Some(known) = &mut access.acls {
         for acl in acls {
@@ -56,17 +62,20 @@ pub fn remove(acls: &[Acl], access: &mut AccessState, review: &mut Review) -> St
         |resource| format!("{resource} keeps no ACL: {}everyone gets full access", condition(access));
     review.report(without_acls(acls, access).iter().map(last_acl).map(opens_access));
 
-    Step {
+    let lost = lost_access(acls, access);
+    let is_redundant = lost.is_empty() && acls.iter().all(|acl| acl.permission == Permission::Allow);
+    let step = Step {
         rows: rows(Sign::Delete, acls),
-        effects: lost_access(acls, access),
-        ..step("remove", Operation::ACL_REMOVE, Risk::Lossy, acls)
-    }
+        effects: if access.not_enforced.is_some() { Vec::new() } else { lost },
+        ..step("remove", Operation::ACL_REMOVE, acls)
+    };
+    if is_redundant { step } else { step.requested(review) }
 }
 
-fn step(verb: &str, operation: Operation, risk: Risk, acls: &[Acl]) -> Step {
+fn step(verb: &str, operation: Operation, acls: &[Acl]) -> Step {
     Step {
         targets: acls.iter().map(name).collect(),
-        ..Step::new(format!("{verb} {}", counted(acls.len(), "ACL")), operation, risk)
+        ..Step::new(format!("{verb} {}", counted(acls.len(), "ACL")), operation)
     }
 }
 
@@ -94,9 +103,6 @@ fn resource(acl: &Acl) -> (String, String) {
 
 /// Describes the access that these removed ACLs allowed, and that the remaining ones do not.
 fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
-    if access.not_enforced.is_some() {
-        return Vec::new();
-    }
     let Some(known) = &access.acls else { return Vec::new() };
 
     let index = AclIndex::new(&Vec::from_iter(known.iter().cloned()), access.knows_subnets);
@@ -129,28 +135,27 @@ fn lost_access(removed: &[Acl], access: &AccessState) -> Vec<String> {
     lost.into_iter().map(effect).collect()
 }
 
-/// Describes the access that these ACLs deny, and that the other ones allow. `access` is the state before the removal.
-fn gained_access(removed: &[Acl], access: &AccessState) -> BTreeSet<String> {
-    let denials: Vec<Acl> =
-        removed.iter().filter(|acl| acl.permission == Permission::Deny).cloned().collect();
+/// Describes the access that these ACLs deny, and that the other ones allow, with a verb. `access` has all of them.
+fn denied_access(acls: &[Acl], access: &AccessState, verb: &str) -> BTreeSet<String> {
+    let denials: Vec<Acl> = acls.iter().filter(|acl| acl.permission == Permission::Deny).cloned().collect();
     if denials.is_empty() || access.not_enforced.is_some() {
         return BTreeSet::new();
     }
     let Some(known) = &access.acls else { return BTreeSet::new() };
 
-    let removed = BTreeSet::from_iter(removed);
-    let remaining: Vec<Acl> = known.iter().filter(|acl| !removed.contains(acl)).cloned().collect();
-    let before = AclIndex::new(&Vec::from_iter(known.iter().cloned()), access.knows_subnets);
-    let after = AclIndex::new(&remaining, access.knows_subnets);
+    let acls = BTreeSet::from_iter(acls);
+    let remaining: Vec<Acl> = known.iter().filter(|acl| !acls.contains(acl)).cloned().collect();
+    let with_them = AclIndex::new(&Vec::from_iter(known.iter().cloned()), access.knows_subnets);
+    let without_them = AclIndex::new(&remaining, access.knows_subnets);
 
-    let mut gained = BTreeSet::new();
+    let mut denied = BTreeSet::new();
     for overlap in overlaps(&denials, &remaining, access.knows_subnets) {
         let Overlap { principal, host, resource_type, resource: (example_name, description) } = &overlap;
         if access.is_super_user(principal) {
             continue;
         }
 
-        let is_gained = |operation: &&AclOperation| {
+        let is_denied = |operation: &&AclOperation| {
             let question = AclQuestion {
                 principal,
                 host: if host == "*" { ANY_HOST } else { host },
@@ -160,16 +165,16 @@ fn gained_access(removed: &[Acl], access: &AccessState) -> BTreeSet<String> {
             };
             // A resource that keeps no ACL has a finding of its own.
             let is_allowed = |acls| verdict(acls, &question, None).is_allowed(None) == Some(true);
-            is_allowed(&after) && !is_allowed(&before)
+            is_allowed(&without_them) && !is_allowed(&with_them)
         };
         let operations: Vec<&str> =
-            resource_type.operations().iter().filter(is_gained).map(|operation| operation.name()).collect();
+            resource_type.operations().iter().filter(is_denied).map(|operation| operation.name()).collect();
         if !operations.is_empty() {
             let from = if host == "*" { String::new() } else { format!(" from {host}") };
-            gained.insert(format!("{principal} gains {} on {description}{from}", operations.join(", ")));
+            denied.insert(format!("{principal} {verb} {} on {description}{from}", operations.join(", ")));
         }
     }
-    gained
+    denied
 }
 
 /// Client and resource that both a denying and an allowing ACL may apply to.

@@ -7,19 +7,27 @@ use kr_client::safety::Operation;
 use kr_health::nodes::Settings;
 use kr_kafka::configs::MIN_ISR;
 use kr_text::count::counted;
+use kr_text::list::enumeration;
 
 use super::limits::Effect;
 use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
-use super::{elections, judge, limits, predict, topics};
+use super::verdict::{Review, Step};
+use super::{elections, judge, limits, predict, topics, unstated};
+use crate::change::Intent;
 use crate::config::key_change::{KeyChange, TargetName};
 use crate::finding::{Finding, Loss};
 use crate::target::Target;
 use crate::topic::measure::all_partitions;
 
 /// Describes the config changes, applies them to the predicted state, and adds their findings to the review.
-pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &mut Review) -> Step {
+pub fn set(
+    changes: &[KeyChange],
+    name: TargetName,
+    intent: &Intent,
+    state: &mut State,
+    review: &mut Review,
+) -> Step {
     let operations: BTreeSet<Operation> = changes.iter().map(|change| operation(&change.target)).collect();
     let changes: Vec<&KeyChange> = changes.iter().filter(|change| !change.is_idle()).collect();
 
@@ -30,7 +38,7 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
         state.cluster_min_isr.clone_from(&change.own_after);
     }
 
-    report_effects(&changes, state, review);
+    let rows = report_effects(&changes, intent, state, review);
     check_offline_partitions(&changes, state, review);
     report_unknown_min_isr_effects(&changes, state, review);
 
@@ -43,11 +51,9 @@ pub fn set(changes: &[KeyChange], name: TargetName, state: &mut State, review: &
     Step {
         action: format!("change {} of {subject}", counted(changes.len(), "config")),
         operations: Vec::from_iter(operations),
-        risk: Risk::Careful,
-        rows: changes.iter().map(|change| row(change, state)).collect(),
-        effects: Vec::new(),
+        rows,
         targets,
-        partitions: 0,
+        ..Step::default()
     }
 }
 
@@ -88,10 +94,7 @@ fn check_offline_partitions(changes: &[&KeyChange], state: &mut State, review: &
             _ => {}
         }
     }
-    if !forgotten.is_empty() {
-        review.raise(Risk::Lossy);
-        review.report_by_topic(forgotten);
-    }
+    review.report_by_topic(forgotten);
 }
 
 /// Returns the effects of a change on all topics that it reaches, and on connections.
@@ -109,52 +112,75 @@ fn effects(change: &KeyChange, state: &State) -> Vec<Effect> {
     by_text.into_values().collect()
 }
 
-/// Adds one finding for each config and effect, the deletions first, with the number of records if the state has it.
-/// An effect that reaches no record is not reported, but still needs a confirmation.
-fn report_effects(changes: &[&KeyChange], state: &State, review: &mut Review) {
-    let mut reported: BTreeMap<(bool, &str, &str), ConfigEffect<'_>> = BTreeMap::new();
-    let mut expiring_topics = BTreeSet::new();
-    let mut dormant = BTreeSet::new();
-    for change in changes {
-        for effect in effects(change, state) {
-            let is_lossy = effect.risk == Risk::Lossy;
-            expiring_topics.extend(topic_with_retention(change).filter(|_| is_lossy));
-
-            let mut of_config = ConfigEffect { config: &change.key, effect, targets: Vec::new() };
-            if effect.needs_records && reaches_no_record(change, state) {
-                of_config.targets.push(&change.target);
-                review.dormant_keys.extend(of_config.finding(state).keys);
-                // This is the only reason for the confirmation.
-                if is_lossy {
-                    dormant.insert(format!("{} can delete records, but affects none at present", change.key));
-                }
-                continue;
-            }
-            review.raise(effect.risk);
-            review.deletes_records |= is_lossy && change.topic_key().is_some();
-            reported
-                .entry((!is_lossy, &change.key, effect.text))
-                .or_insert(of_config)
-                .targets
-                .push(&change.target);
-        }
-    }
-
-    if reported.is_empty() {
-        review.effects.extend(dormant);
-    }
-    review.report(reported.values().map(|effect| effect.finding(state)));
-    review.report(expiring_topics.iter().filter_map(|topic| topics::broken_layout(topic)));
-    review.report(expiring_topics.into_iter().filter_map(topics::lost_state).map(Finding::unsaved));
+/// Records that the effect of a config reaches.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reach {
+    /// The topic is empty.
+    Nothing,
+    /// It has records, and none is known to be deleted at once.
+    Later,
+    /// A shorter `retention.ms` deletes records at once, or that is unknown.
+    Now,
 }
 
-fn reaches_no_record(change: &KeyChange, state: &State) -> bool {
-    let ConfigTarget::Topic(name) = &change.target else { return false };
-    if change.key == "retention.ms" {
-        state.expiring_records.get(name) == Some(&0)
-    } else {
-        state.empty_topics.contains(name)
+impl Reach {
+    fn of(change: &KeyChange, state: &State) -> Self {
+        let ConfigTarget::Topic(name) = &change.target else { return Self::Now };
+        if state.empty_topics.contains(name) {
+            Self::Nothing
+        } else if change.key != "retention.ms" || state.expiring_records.get(name) == Some(&0) {
+            Self::Later
+        } else {
+            Self::Now
+        }
     }
+}
+
+/// Adds one finding for each config and effect, the deletions first, with the number of records if the state has it.
+/// Returns the rows of the changes.
+fn report_effects(
+    changes: &[&KeyChange],
+    intent: &Intent,
+    state: &State,
+    review: &mut Review,
+) -> Vec<ReviewRow> {
+    let mut reported: BTreeMap<(bool, &str, &str), ConfigEffect<'_>> = BTreeMap::new();
+    let mut deleting = Vec::new();
+    let mut postponed = BTreeSet::new();
+    let mut rows = Vec::new();
+    for &change in changes {
+        let reach = Reach::of(change, state);
+        let mut loses_records = false;
+        for effect in effects(change, state) {
+            let deletes = effect.loss == Some(Loss::Records);
+            deleting.extend(deletes.then_some((change, reach)));
+            if effect.needs_records && reach == Reach::Nothing {
+                continue;
+            }
+
+            loses_records |= deletes;
+            if change.key == "retention.ms" && reach == Reach::Later {
+                postponed.insert(format!("{} can delete records, but affects none at present", change.key));
+                continue;
+            }
+            let of_config = ConfigEffect { effect, changes: Vec::new() };
+            reported.entry((!deletes, &change.key, effect.text)).or_insert(of_config).changes.push(change);
+        }
+        rows.push(row(change, loses_records, state));
+    }
+
+    review.requested.extend(postponed.iter().map(|text| Finding::consequence(Loss::Requested, text)));
+    if reported.is_empty() {
+        review.effects.extend(postponed);
+    }
+    review.report(unstated::configs(&deleting, intent));
+    review.report(reported.values().map(|effect| effect.finding(state)));
+
+    let expiring =
+        BTreeSet::from_iter(deleting.iter().filter_map(|(change, _)| topic_with_retention(change)));
+    review.report(expiring.iter().filter_map(|topic| topics::broken_layout(topic)));
+    review.report(expiring.into_iter().filter_map(topics::lost_state).map(Finding::unsaved));
+    rows
 }
 
 /// Returns the topic whose retention a change sets or turns on. Unlike compaction, that removes the last value of a key.
@@ -169,44 +195,45 @@ fn topic_with_retention(change: &KeyChange) -> Option<&str> {
 
 /// Effect that a config has on several resources.
 struct ConfigEffect<'a> {
-    config: &'a str,
     effect: Effect,
-    targets: Vec<&'a ConfigTarget>,
+    changes: Vec<&'a KeyChange>,
 }
 
 impl ConfigEffect<'_> {
     fn finding(&self, state: &State) -> Finding {
-        let Self { config, effect, targets } = self;
+        let Self { effect, changes } = self;
+        let config = &changes[0].key;
+        let targets = Vec::from_iter(changes.iter().map(|change| &change.target));
         let subject = match targets.as_slice() {
             [one] => one.to_string(),
             many => counted(many.len(), common_noun(many.iter().copied())),
         };
         let mut text = format!("{config} of {subject}: {}", effect.text);
-        if *config == "retention.ms"
-            && let Some(count) = count_expiring_records(targets, state)
-        {
-            text.push_str(&format!(" ({count} at present)"));
-        }
+        let counts = changes.iter().map(|change| count_expiring_records(change, state));
+        text.extend(counts.sum::<Option<i64>>().map(|count| format!(" ({count} at present)")));
         let Some(loss) = effect.loss else { return Finding::note(text) };
 
         // The key omits the count, which changes by itself. A saved plan may lack a prediction, but not a deletion.
         let key = format!("{config}: {}", effect.text);
-        let finding = Finding::consequence(loss, text);
-        if effect.risk == Risk::Lossy {
-            finding.for_targets(key, targets)
-        } else {
-            finding.keyed(key).predicted()
+        if loss != Loss::Records {
+            return Finding::consequence(loss, text).keyed(key).predicted();
         }
+
+        // Topics that inherit the config have no rows.
+        let of_brokers = changes.iter().filter(|change| !matches!(change.target, ConfigTarget::Topic(_)));
+        let heirs =
+            BTreeSet::from_iter(of_brokers.flat_map(|change| predict::topics_of(change, &state.facts)));
+        if !heirs.is_empty() {
+            text += &format!("; it applies to {}", enumeration(heirs));
+        }
+        Finding::consequence(loss, text).for_targets(key, &targets)
     }
 }
 
-/// Returns the number of records that a shorter retention deletes, if it is known for all targets.
-fn count_expiring_records(targets: &[&ConfigTarget], state: &State) -> Option<i64> {
-    let count = |target: &&ConfigTarget| match target {
-        ConfigTarget::Topic(name) => state.expiring_records.get(name).copied(),
-        _ => None,
-    };
-    targets.iter().map(count).sum()
+/// Returns the number of records that a shorter `retention.ms` of a topic deletes at once, if it is known.
+fn count_expiring_records(change: &KeyChange, state: &State) -> Option<i64> {
+    let ConfigTarget::Topic(name) = &change.target else { return None };
+    state.expiring_records.get(name).copied().filter(|_| change.key == "retention.ms")
 }
 
 /// Returns the noun of the targets if they are of one kind.
@@ -218,11 +245,14 @@ fn common_noun<'a>(targets: impl Iterator<Item = &'a ConfigTarget>) -> &'static 
     }
 }
 
-fn row(change: &KeyChange, state: &State) -> ReviewRow {
+fn row(change: &KeyChange, loses_records: bool, state: &State) -> ReviewRow {
     let mut detail = format!("{} {} -> {}", change.key, change.shown_before(), change.shown_after());
     detail.extend(side_effect(change, state).map(|effect| format!(" ({effect})")));
+    let expiring = count_expiring_records(change, state).filter(|count| loses_records && *count > 0);
+    detail.extend(expiring.map(|count| format!(", deletes {}", counted(count, "record"))));
     ReviewRow::new(Sign::Change, Subject::from(&change.target), detail)
         .with_target(Target::Configs(change.target.clone()))
+        .losing_records(loses_records)
 }
 
 fn side_effect(change: &KeyChange, state: &State) -> Option<String> {

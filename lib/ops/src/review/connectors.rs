@@ -6,21 +6,25 @@ use kr_text::count::counted;
 use kr_text::list::comma_separated;
 
 use super::row::{ReviewRow, Sign, Subject};
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 use crate::finding::{Finding, Loss};
 
-/// Describes the actions on connectors as one step with the highest of their risks. Reports what an undo cannot
-/// restore, and workers that belong to another Kafka cluster.
+/// Describes the actions on connectors as one step. Reports what an undo cannot restore, and workers
+/// that belong to another Kafka cluster.
 pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
-    let mut step = Step::default();
+    let mut step = Step { only_adds: true, ..Step::default() };
     let mut verbs = Vec::new();
     for (name, action) in &steps.actions {
-        let (verb, risk) = verb_and_risk(action);
+        let verb = verb(action);
         if !verbs.contains(&verb) {
             verbs.push(verb);
         }
-        step.risk = step.risk.max(risk);
+        step.only_adds &= matches!(
+            action,
+            ConnectorAction::Restart { is_only_failed: true, .. }
+                | ConnectorAction::SetState { after: TargetState::Running, .. }
+        );
         step.operations.push(action.operation());
         step.targets.push(name.clone());
         add_effects(name, action, &mut step);
@@ -34,9 +38,12 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
         }
 
         // An update loses nothing that the user has not replaced on purpose.
-        let finding = |text| match risk {
-            Risk::Lossy => Finding::consequence(Loss::Undo, text).predicted(),
-            Risk::Routine | Risk::Careful => Finding::note(text),
+        let finding = |text| {
+            if deletes_or_resets(action) {
+                Finding::consequence(Loss::Undo, text).predicted()
+            } else {
+                Finding::note(text)
+            }
         };
         review.report(lost_secrets(name, action).map(finding));
         review.report(limit_of_undo(name, action).map(finding));
@@ -49,7 +56,14 @@ pub(super) fn change(steps: &ConnectorSteps, review: &mut Review) -> Step {
         let text = format!("the workers belong to Kafka cluster {id}, which is not the selected one");
         review.report([Finding::consequence(Loss::SideEffect, text).predicted()]);
     }
-    step
+    if steps.actions.values().any(deletes_or_resets) { step.requested(review) } else { step }
+}
+
+fn deletes_or_resets(action: &ConnectorAction) -> bool {
+    matches!(
+        action,
+        ConnectorAction::Delete(_) | ConnectorAction::ResetOffsets { .. } | ConnectorAction::SetOffsets(_)
+    )
 }
 
 fn lost_secrets(name: &str, action: &ConnectorAction) -> Option<String> {
@@ -82,17 +96,16 @@ fn limit_of_undo(name: &str, action: &ConnectorAction) -> Option<String> {
     }
 }
 
-fn verb_and_risk(action: &ConnectorAction) -> (&'static str, Risk) {
+fn verb(action: &ConnectorAction) -> &'static str {
     match action {
-        ConnectorAction::Create(..) | ConnectorAction::Restore(..) => ("create", Risk::Careful),
-        ConnectorAction::Configure { .. } => ("update", Risk::Careful),
-        ConnectorAction::Restart { is_only_failed: true, .. } => ("restart", Risk::Routine),
-        ConnectorAction::Restart { .. } => ("restart", Risk::Careful),
-        ConnectorAction::SetState { after: TargetState::Running, .. } => ("resume", Risk::Routine),
-        ConnectorAction::SetState { after, .. } => (after.verb(), Risk::Careful),
-        ConnectorAction::Delete(_) => ("delete", Risk::Lossy),
-        ConnectorAction::ResetOffsets { .. } => ("reset the offsets of", Risk::Lossy),
-        ConnectorAction::SetOffsets(_) => ("set the offsets of", Risk::Lossy),
+        ConnectorAction::Create(..) | ConnectorAction::Restore(..) => "create",
+        ConnectorAction::Configure { .. } => "update",
+        ConnectorAction::Restart { .. } => "restart",
+        ConnectorAction::SetState { after: TargetState::Running, .. } => "resume",
+        ConnectorAction::SetState { after, .. } => after.verb(),
+        ConnectorAction::Delete(_) => "delete",
+        ConnectorAction::ResetOffsets { .. } => "reset the offsets of",
+        ConnectorAction::SetOffsets(_) => "set the offsets of",
     }
 }
 

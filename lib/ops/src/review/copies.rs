@@ -5,7 +5,7 @@ use kr_text::count::counted;
 use kr_text::local_time::show_time;
 use kr_text::size::human_bytes;
 
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::change::{CopiedTopic, PartitionCounts, RecordCopy, SkippedRecords, SupersededSchema};
 use crate::finding::{Finding, Loss, Mistake};
 use crate::topic::retention::{COMPACTION_DELAYS, Retention, TopicConfigs, UNLIMITED, has_policy, limit};
@@ -21,7 +21,7 @@ const AGE_LIMITS: [&str; 2] = ["message.timestamp.before.max.ms", "message.times
 /// skip, offsets that are replaced, and schemas that may be outdated.
 pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     let action = format!("copy {}", counted(copy.topics.len(), "topic"));
-    let mut step = Step::new(action, Operation::PRODUCE, Risk::Routine);
+    let mut step = Step::new(action, Operation::PRODUCE);
 
     let mut losses = Vec::new();
     let mut deletions = Vec::new();
@@ -51,18 +51,14 @@ pub(super) fn copy(copy: &RecordCopy, review: &mut Review) -> Step {
     }
 
     let replaced = copy.groups.iter().filter(|(_, replaces)| **replaces);
-    let replaces_offsets = replaced.clone().next().is_some();
     let appends = copy.topics.iter().any(|topic| topic.has_other_records);
     let skips_unread = copy.skips.iter().any(|skip| skip.has_offset);
-    let is_partly_held_back = skips_unread || copy.follows_source;
-    if replaces_offsets || is_partly_held_back {
-        step.risk = Risk::Lossy;
-        if is_partly_held_back {
-            step.effects.push("a script without --yes makes no change that needs a confirmation".to_owned());
-        }
-    } else if appends || !losses.is_empty() || !deletions.is_empty() || !copy.superseded_schemas.is_empty() {
-        step.risk = Risk::Careful;
+    if skips_unread || copy.follows_source {
+        step.effects.push("a script without --yes makes no change that needs a confirmation".to_owned());
+        step = step.requested(review);
     }
+    step.only_adds =
+        !appends && losses.is_empty() && deletions.is_empty() && copy.superseded_schemas.is_empty();
     review.report(losses);
     review.report(deletions);
     review.report(replaced.map(|(group, _)| {

@@ -11,7 +11,7 @@ use kr_wire::ids::NodeId;
 use super::predict::{self, Placement};
 use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::finding::{Finding, Loss, Mistake};
 
 /// Returns the mistake of a step other than an election that leads to the loss of [`erased_records`].
@@ -28,9 +28,9 @@ pub fn elect(
     state: &mut State,
     review: &mut Review,
 ) -> Step {
-    let (kind, risk) = match election {
-        Election::Preferred => ("preferred leaders", Risk::Careful),
-        Election::Unclean => ("leaders uncleanly", Risk::Lossy),
+    let kind = match election {
+        Election::Preferred => "preferred leaders",
+        Election::Unclean => "leaders uncleanly",
     };
 
     if election == Election::Unclean && !partitions.is_empty() {
@@ -48,15 +48,15 @@ pub fn elect(
     }
 
     let action = format!("elect {kind} of {}", counted(partitions.len(), "partition"));
-    let mut step =
-        Step { partitions: partitions.len(), ..Step::new(action, Operation::PARTITION_ELECT, risk) };
+    let mut step = Step { partitions: partitions.len(), ..Step::new(action, Operation::PARTITION_ELECT) };
     for name in partitions {
         let show = |at: &Placement| at.partition.leader.map_or("none".to_owned(), |id| id.to_string());
         predict::update(&mut state.facts, name, |placement, _| {
             let before = show(placement);
             placement.elect(election);
             let detail = format!("leader {before} -> {}", show(placement));
-            step.rows.push(ReviewRow::new(Sign::Change, Subject::new("partition", name), detail));
+            let row = ReviewRow::new(Sign::Change, Subject::new("partition", name), detail);
+            step.rows.push(row.losing_records(election == Election::Unclean));
         });
         step.targets.push(name.topic.to_string());
     }

@@ -10,10 +10,25 @@ use kr_text::local_time::show_time;
 
 use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::change::{DeletedGroup, GroupOffsets, OffsetEdit, RemovedMember};
 use crate::finding::{Finding, Loss};
 use crate::target::Target;
+
+/// Like [`set_offsets`]. It is a reset unless the offsets stay, or are the first ones of a new group.
+pub(super) fn reset(groups: &[GroupOffsets], review: &mut Review) -> Step {
+    let is_reset = |group: &GroupOffsets| {
+        group.offsets.iter().any(|edit| match (&edit.before, &edit.after) {
+            (Some(before), Some(after)) => {
+                before.offset != after.offset || group.group_type == GroupType::Share
+            }
+            (None, Some(_)) => group.state.is_some(),
+            (_, None) => true,
+        })
+    };
+    let step = set_offsets(groups, review);
+    if groups.iter().any(is_reset) { step.requested(review) } else { step }
+}
 
 /// Describes the offsets that are committed or deleted, with the number of records that the groups skip or read again.
 pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step {
@@ -66,7 +81,7 @@ pub(super) fn set_offsets(groups: &[GroupOffsets], review: &mut Review) -> Step 
             .into_iter()
             .filter_map(|(operation, is_needed)| is_needed.then_some(operation))
             .collect(),
-        risk: Risk::Lossy,
+        only_adds: false,
         rows: edits.iter().map(|(group, edit)| offset_row(group, edit)).collect(),
         effects,
         targets: groups.iter().map(|group| group.group.clone()).collect(),
@@ -105,12 +120,12 @@ pub(super) fn abandoned_records(group: &GroupOffsets, state: &State) -> Option<F
 
     let config =
         if group.group_type == GroupType::Share { "share.auto.offset.reset" } else { "auto.offset.reset" };
-    let text = format!(
-        "group \"{}\" abandons {}; keep the offsets if it should resume there, because without them {config} decides where it starts",
-        group.group,
+    let statement = format!(
+        "abandons {}; keep the offsets if it should resume there, because without them {config} decides where it starts",
         describe_unread(lag)
     );
-    Some(Finding::consequence(Loss::UnreadRecords, text).unsaved())
+    let finding = Finding::consequence(Loss::UnreadRecords, format!("group \"{}\" {statement}", group.group));
+    Some(finding.unsaved().about(Subject::new("group", &group.group), statement))
 }
 
 /// Returns true for the first offset of a group in a partition, unless no record can be before it.
@@ -175,15 +190,17 @@ pub(super) fn delete(groups: &[DeletedGroup], state: &State, review: &mut Review
         rows: groups.iter().map(row).collect(),
         effects,
         targets: groups.iter().map(|group| group.group.clone()).collect(),
-        ..Step::new(
-            format!("delete {}", counted(groups.len(), "group")),
-            Operation::GROUP_DELETE,
-            Risk::Lossy,
-        )
+        ..Step::new(format!("delete {}", counted(groups.len(), "group")), Operation::GROUP_DELETE)
     }
+    .requested(review)
 }
 
-pub(super) fn remove_members(group: &str, members: &[RemovedMember], remaining: usize) -> Step {
+pub(super) fn remove_members(
+    group: &str,
+    members: &[RemovedMember],
+    remaining: usize,
+    review: &mut Review,
+) -> Step {
     if members.is_empty() {
         return Step::default();
     }
@@ -199,6 +216,7 @@ pub(super) fn remove_members(group: &str, members: &[RemovedMember], remaining: 
         rows: members.iter().map(row).collect(),
         effects: vec![format!("the {remaining} others rebalance; removed members that still run join again")],
         targets: vec![group.to_owned()],
-        ..Step::new(action, Operation::GROUP_MEMBER_REMOVE, Risk::Lossy)
+        ..Step::new(action, Operation::GROUP_MEMBER_REMOVE)
     }
+    .requested(review)
 }

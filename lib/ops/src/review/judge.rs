@@ -8,15 +8,16 @@
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
-use kr_client::admin::TopicPartition;
+use kr_client::admin::{ConfigTarget, TopicPartition};
 use kr_health::checks;
-use kr_health::{Cause, CheckId, Facts, Family, Severity, Target, diagnose};
+use kr_health::{Cause, CheckId, Facts, Family, Severity, TOPIC_KEYS, Target, diagnose};
 use kr_kafka::configs::MIN_ISR;
 use kr_kafka::topic_name;
 use kr_text::count::counted;
 
+use super::row::Subject;
 use super::state::State;
-use super::verdict::{PredictedPartition, Review, Risk};
+use super::verdict::{PredictedPartition, Review};
 use super::{elections, predict, wait};
 use crate::change::Change;
 use crate::finding::{Finding, Loss};
@@ -46,6 +47,14 @@ const UNTIDY: [CheckId; 5] = [
 pub struct Judge<'a> {
     before: &'a Facts,
     rejecting: BTreeSet<TopicPartition>,
+}
+
+/// Returns false if a step only sets configs of topics that the diagnosis does not look at.
+pub fn can_affect_health(change: &Change) -> bool {
+    let Change::SetConfigs(edits, _) = change else { return true };
+    edits
+        .iter()
+        .any(|edit| !matches!(edit.target, ConfigTarget::Topic(_)) || TOPIC_KEYS.contains(&edit.key.as_str()))
 }
 
 /// Returns the partitions that reject writes with `acks=all`.
@@ -100,10 +109,12 @@ impl Rejection {
             self.needed
         );
 
-        if self.length == Length::Brief {
-            return Finding::note(text);
-        }
-        Finding::consequence(Loss::Availability, text).keyed(format!("{name} rejects writes{until}"))
+        let finding = if self.length == Length::Brief {
+            Finding::note(text)
+        } else {
+            Finding::consequence(Loss::Availability, text).keyed(format!("{name} rejects writes{until}"))
+        };
+        finding.about(Subject::new("partition", name), format!("{in_sync} of {}{until}", self.needed))
     }
 }
 
@@ -123,7 +134,6 @@ impl<'a> Judge<'a> {
             }
             let Some(rejection) = Rejection::of(&name, state) else { continue };
 
-            review.raise(if rejection.length == Length::Brief { Risk::Careful } else { Risk::Lossy });
             is_any_temporary |= rejection.length != Length::Lasting;
             findings.push((name.clone(), rejection.finding(&name)));
         }
@@ -144,6 +154,10 @@ impl<'a> Judge<'a> {
     /// Advances the predicted state until all reassignments have run as far as they can. Reports the problems that are new
     /// then, and stores the changed partitions in the review.
     pub fn check_end(mut self, state: &mut State, changes: &[Change], review: &mut Review) {
+        if !changes.iter().any(can_affect_health) {
+            return;
+        }
+
         // The changes are not responsible for what the reassignments of others lead to.
         let mut baseline = Cow::Borrowed(self.before);
         if !self.before.under_way.is_empty() {
@@ -217,7 +231,9 @@ fn finding_of(
         None if UNTIDY.contains(&check.id) => Finding::note(text),
         None => Finding::consequence(Loss::FaultTolerance, text),
     };
-    Some(finding.keyed(format!("{} of {}", check.id, symptom.subject)).predicted())
+    let finding = finding.keyed(format!("{} of {}", check.id, symptom.subject)).predicted();
+    let Target::Topic(name) = &symptom.subject else { return Some(finding) };
+    Some(finding.about(Subject::topic(name), &symptom.evidence))
 }
 
 /// Reports each broker that does not answer and becomes a leader. Perhaps only this machine cannot reach it.
@@ -323,7 +339,7 @@ pub fn report_unknown<'a>(topics: impl Iterator<Item = &'a str>, facts: &Facts, 
         let text = format!(
             "topic \"{name}\" may stop taking writes: its in-sync replicas or its {MIN_ISR} are unknown"
         );
-        Finding::consequence(Loss::Unchecked, text)
+        Finding::consequence(Loss::Unchecked, text).about(Subject::topic(name), "")
     };
     review.report(topics.filter(is_unknown).collect::<BTreeSet<_>>().into_iter().map(finding));
 }

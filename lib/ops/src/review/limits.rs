@@ -1,11 +1,10 @@
 //! Direct consequences of a new config or quota: the records that it deletes, and the clients that it stops. Pure.
 
 use kr_client::admin::{ConfigTarget, list_items};
-use kr_client::undo::QuotaBefore;
 use kr_health::nodes::Settings;
 
-use super::verdict::Risk;
 use crate::config::key_change::KeyChange;
+use crate::edit::QuotaEdit;
 use crate::finding::Loss;
 use crate::topic::retention::parse_limit;
 
@@ -41,23 +40,21 @@ pub struct Effect {
     pub text: &'static str,
     /// Loss; `None` if the effect is only the meaning of the config.
     pub loss: Option<Loss>,
-    /// Risk of the step, also if the effect is not reported.
-    pub risk: Risk,
     /// True if it is not worth reporting for a topic without records.
     pub needs_records: bool,
 }
 
 impl Effect {
     fn deletion(text: &'static str) -> Self {
-        Self { text, loss: Some(Loss::Records), risk: Risk::Lossy, needs_records: true }
+        Self { text, loss: Some(Loss::Records), needs_records: true }
     }
 
     fn limit(text: &'static str) -> Self {
-        Self { text, loss: None, risk: Risk::Careful, needs_records: true }
+        Self { text, loss: None, needs_records: true }
     }
 
     fn outage(text: &'static str) -> Self {
-        Self { text, loss: Some(Loss::Availability), risk: Risk::Careful, needs_records: false }
+        Self { text, loss: Some(Loss::Availability), needs_records: false }
     }
 }
 
@@ -206,10 +203,9 @@ pub fn of_connections(change: &KeyChange) -> Option<Effect> {
     let counts_all = ["max.connections", "max.connections.per.ip"].iter().any(has_key);
     match new_limit {
         // A broker needs several connections to each other one, and so does a single client.
-        ..5 if counts_all => Some(Effect {
-            risk: Risk::Lossy,
-            ..Effect::outage("this locks out clients and other brokers, and also the undo of this change")
-        }),
+        ..5 if counts_all => {
+            Some(Effect::outage("this locks out clients and other brokers, and also the undo of this change"))
+        }
         ..50 if counts_all => Some(Effect::outage("further connections will be rejected, also those of kr")),
         ..5 if has_key(&"max.connections.per.ip.overrides") => {
             Some(Effect::outage("clients on these hosts will be locked out"))
@@ -222,12 +218,12 @@ pub fn of_connections(change: &KeyChange) -> Option<Effect> {
 }
 
 /// Returns true if a quota becomes so low that one ordinary request is throttled for about as long as clients wait.
-pub fn stops_clients(quota: &QuotaBefore) -> bool {
-    let least = match quota.key.as_str() {
+pub fn stops_clients(quota: &QuotaEdit) -> bool {
+    let least = match quota.key().1.as_str() {
         "producer_byte_rate" | "consumer_byte_rate" => 1_000.0,
         "request_percentage" | "controller_mutation_rate" => 0.1,
         "connection_creation_rate" => 2.0,
         _ => return false,
     };
-    quota.after.is_some_and(|after| after < least && quota.before.is_none_or(|before| after < before))
+    quota.after().is_some_and(|after| after < least && quota.before().is_none_or(|before| after < before))
 }

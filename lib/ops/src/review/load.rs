@@ -3,7 +3,7 @@
 use kr_client::safety::Operation;
 use kr_text::list::comma_separated;
 
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::change::GeneratedLoad;
 use crate::finding::{Finding, Loss};
 
@@ -12,7 +12,7 @@ pub(super) fn generate(load: &GeneratedLoad, review: &mut Review) -> Step {
     let mut step = Step {
         effects: vec![format!("writes {amount}")],
         targets: vec![topic.clone()],
-        ..Step::new(format!("write generated records to \"{topic}\""), Operation::PRODUCE, Risk::Careful)
+        ..Step::new(format!("write generated records to \"{topic}\""), Operation::PRODUCE)
     };
 
     if *is_temporary {

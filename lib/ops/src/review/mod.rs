@@ -35,6 +35,7 @@ pub mod state;
 mod tests;
 mod topics;
 mod transactions;
+mod unstated;
 mod users;
 pub mod verdict;
 pub mod wait;
@@ -103,18 +104,20 @@ fn review(before: &State, intent: &Intent) -> Review {
     let mut state = before.clone();
     let mut judge = judge::Judge::new(&before.facts);
     let mut actions = Vec::new();
+    let mut only_adds = intent.source != Source::Computed;
     for of_kind in intent.findings.chunk_by(|one, other| one.kind == other.kind) {
         review.report(of_kind.iter().cloned());
     }
 
     for (index, change) in intent.changes.iter().enumerate() {
         wait::expect(change, &mut state, &mut review);
-        let step = step(change, &mut state, &mut review);
+        let step = step(change, intent, &mut state, &mut review);
         if step.is_empty() {
             // An undo repeats its requests even if a broker already shows the old values.
             review.add(index, Step { operations: step.operations, ..Step::default() });
             continue;
         }
+        only_adds &= step.only_adds;
         actions.push(review.add(index, step));
         judge.check_step(&state, &mut review);
         access::check(before, &state, intent, index, &mut review);
@@ -134,24 +137,15 @@ fn review(before: &State, intent: &Intent) -> Review {
     if let Some(targets) = &intent.targets {
         review.targets.clone_from(targets);
     }
+    review.risk = if only_adds { Risk::Routine } else { Risk::Careful };
     apply_findings(intent, &mut review);
     review
 }
 
 /// Lets the type of each finding decide: a consequence needs a confirmation, and a mistake stops the change.
 fn apply_findings(intent: &Intent, review: &mut Review) {
-    if intent.source == Source::Computed {
-        review.raise(Risk::Careful);
-    }
-
-    // Kafka's scripts do what they are told, so only the risk of their steps counts.
-    let is_script = intent.source == Source::Script;
-    let has_consequence =
-        review.all_findings().any(|finding| matches!(finding.kind, FindingType::Consequence(_)));
-    // The record editor always asks, and its question has a key that avoids the consequence.
-    let is_edit = matches!(intent.changes.as_slice(), [Change::WriteRecord(_)]);
-    if !is_script && !is_edit && (has_consequence || !review.dormant_keys.is_empty()) {
-        review.raise(Risk::Lossy);
+    if review.all_findings().chain(&review.requested).any(|finding| needs_confirmation(finding, intent)) {
+        review.risk = Risk::Lossy;
     }
 
     // Without a journal, a change that needs no confirmation otherwise must still work, as in a read-only container.
@@ -162,20 +156,42 @@ fn apply_findings(intent: &Intent, review: &mut Review) {
         review.report([finding.unsaved().hint("set XDG_STATE_HOME to a writable directory")]);
     }
 
-    let takes_any_input = is_script || intent.undoes.is_some();
+    let takes_any_input = intent.source == Source::Script || intent.undoes.is_some();
     review.refuse_mistakes(|mistake| {
         intent.overrides.contains(mistake) || takes_any_input && mistake.is_wrong_input()
     });
 }
 
+fn needs_confirmation(finding: &Finding, intent: &Intent) -> bool {
+    let loss = match finding.kind {
+        FindingType::Consequence(loss) => loss,
+        kind => return kind.loses_records(),
+    };
+
+    match (intent.source, intent.changes.as_slice()) {
+        // Kafka's scripts do what they are told, unless data or a service is lost.
+        (Source::Script, _) => {
+            matches!(loss, Loss::Requested | Loss::Records | Loss::ApplicationState | Loss::Availability)
+        }
+        // The record editor always asks, and its question has a key that avoids the other consequences.
+        (_, [Change::WriteRecord(_)]) => loss == Loss::Requested,
+        _ => true,
+    }
+}
+
 /// Describes one step, and applies it to the state.
-fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
+fn step(change: &Change, intent: &Intent, state: &mut State, review: &mut Review) -> Step {
     match change {
         Change::CreateTopics(topics) => topics::create(topics, state, review),
         Change::AddPartitions(increases) => topics::add_partitions(increases, state, review),
         Change::TrimPartitions(trims) => topics::trim(trims, state, review),
-        Change::DeleteTopics(topics) => topics::delete(topics, state, review),
-        Change::SetConfigs(changes, name) => configs::set(changes, *name, state, review),
+        Change::DeleteTopics(topics) => {
+            if intent.is_from_files() {
+                review.report(unstated::pruned_topics(topics, state.now));
+            }
+            topics::delete(topics, state, review)
+        }
+        Change::SetConfigs(changes, name) => configs::set(changes, *name, intent, state, review),
         Change::MoveReplicas(moves) => moves::start(moves, state, review),
         Change::CancelMoves(under_way, origins) => moves::cancel(under_way, origins, state, review),
         Change::MoveDirectories(moves) => moves::between_directories(moves),
@@ -189,23 +205,23 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::SetQuotas(quotas) => users::set_quotas(quotas, review),
         Change::CreateToken { owner, .. } => users::create_token(owner.as_ref()),
         Change::RenewTokens(tokens, _) => users::renew_tokens(tokens),
-        Change::ExpireTokens(tokens, _) => users::expire_tokens(tokens),
-        Change::CreateGroups(groups) => Step { risk: Risk::Routine, ..groups::set_offsets(groups, review) },
+        Change::ExpireTokens(tokens, _) => users::expire_tokens(tokens, review),
+        Change::CreateGroups(groups) => Step { only_adds: true, ..groups::set_offsets(groups, review) },
         Change::SetOffsets(groups) => {
             review.report(groups.iter().filter_map(|group| groups::abandoned_records(group, state)));
-            groups::set_offsets(groups, review)
+            groups::reset(groups, review)
         }
         Change::CopyRecords(copy) => copies::copy(copy, review),
         Change::DeleteGroups(groups) => groups::delete(groups, state, review),
         Change::RemoveMembers { group, members, remaining, .. } => {
-            groups::remove_members(group, members, *remaining)
+            groups::remove_members(group, members, *remaining, review)
         }
         Change::WriteRecord(record) => resend::write(record, review),
         Change::ResendRecords(records) => resend::send(records, review),
         Change::GenerateRecords(generated) => load::generate(generated, review),
         Change::AbortTransactions(open) => transactions::abort(open, review),
         Change::FenceProducer { transactional_id, transaction } => {
-            transactions::fence(transactional_id, transaction, state)
+            transactions::fence(transactional_id, transaction, state, review)
         }
         Change::SetFeatures(direction, levels) => nodes::set_features(*direction, levels, state, review),
         Change::AddVoter { id, directory, endpoints, before } => {
@@ -216,7 +232,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         }
         Change::UnregisterBroker(id) => nodes::unregister_broker(*id, state, review),
         Change::UnregisterController(id) => {
-            nodes::unregister("controller", *id, Operation::CONTROLLER_UNREGISTER)
+            nodes::unregister("controller", *id, Operation::CONTROLLER_UNREGISTER, review)
         }
         Change::RegisterSchemas(registration) => {
             let new = registration.parts().iter().filter(|part| part.version.is_none());
@@ -226,7 +242,7 @@ fn step(change: &Change, state: &mut State, review: &mut Review) -> Step {
         Change::RestoreSchemas(versions) => {
             schemas::register(versions.iter().map(|(subject, _)| subject.clone()).collect())
         }
-        Change::DeleteSchemas(deleted) => schemas::delete(deleted),
+        Change::DeleteSchemas(deleted) => schemas::delete(deleted, review),
         Change::SetCompatibility(levels) => schemas::set_compatibility(levels),
         Change::Connectors(steps) => connectors::change(steps, review),
     }

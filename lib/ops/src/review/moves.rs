@@ -15,7 +15,7 @@ use kr_wire::ids::NodeId;
 
 use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use super::{elections, judge, predict};
 use crate::change::{DirectoryMove, ReplicaMoves};
 use crate::cluster::disks::locate;
@@ -45,7 +45,7 @@ pub fn start(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) -> S
     let partitions = counted(wanted.elections.len(), "partition");
     if wanted.moves.is_empty() {
         let action = format!("elect the planned leader of {partitions}");
-        step = Step::new(action, Operation::PARTITION_ELECT, Risk::Careful);
+        step = Step::new(action, Operation::PARTITION_ELECT);
         step.effects.push("the replicas are already as planned".to_owned());
     } else {
         step.operations.push(Operation::PARTITION_ELECT);
@@ -62,18 +62,19 @@ fn start_moves(wanted: &ReplicaMoves, state: &mut State, review: &mut Review) ->
     let moves = &wanted.moves;
     let throttle = wanted.how.throttle;
     if moves.is_empty() {
-        return Step::new(String::new(), Operation::REASSIGN, Risk::Routine);
+        return Step::new(String::new(), Operation::REASSIGN);
     }
 
-    let risk =
-        if moves.iter().any(|change| loses_copies(change, state)) { Risk::Lossy } else { Risk::Careful };
     let mut step = Step {
         rows: rows(moves, state),
         effects: effects(wanted, state),
         targets: moves.iter().map(|change| change.partition.to_string()).collect(),
         partitions: moves.len(),
-        ..Step::new(format!("reassign {}", counted(moves.len(), "partition")), Operation::REASSIGN, risk)
+        ..Step::new(format!("reassign {}", counted(moves.len(), "partition")), Operation::REASSIGN)
     };
+    if moves.iter().any(|change| loses_copies(change, state)) {
+        step = step.requested(review);
+    }
     if throttle.is_some() {
         step.operations.extend([Operation::BROKER_CONFIG, Operation::TOPIC_CONFIG]);
     }
@@ -404,12 +405,9 @@ pub fn cancel(
         rows: under_way.iter().map(row).collect(),
         targets: under_way.keys().map(ToString::to_string).collect(),
         partitions: under_way.len(),
-        ..Step::new(
-            format!("cancel {}", counted(under_way.len(), "reassignment")),
-            Operation::REASSIGN,
-            Risk::Lossy,
-        )
+        ..Step::new(format!("cancel {}", counted(under_way.len(), "reassignment")), Operation::REASSIGN)
     }
+    .requested(review)
 }
 
 /// Notes that `way_back` may change preferred leaders. Kafka lists the replicas in the order of the running move.
@@ -455,10 +453,6 @@ pub fn between_directories(moves: &[DirectoryMove]) -> Step {
         rows: moves.iter().map(row).collect(),
         targets: moves.iter().map(|change| change.name.clone()).collect(),
         partitions: moves.len(),
-        ..Step::new(
-            format!("move {}", counted(moves.len(), "replica")),
-            Operation::LOGDIR_MOVE,
-            Risk::Careful,
-        )
+        ..Step::new(format!("move {}", counted(moves.len(), "replica")), Operation::LOGDIR_MOVE)
     }
 }

@@ -14,12 +14,12 @@ use super::features::enables_eligible_leaders;
 use super::predict;
 use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::change::FeatureLevel;
 use crate::cluster::feature::format_level;
 use crate::finding::{Finding, Loss, Mistake};
 
-/// Describes an upgrade or downgrade of feature levels. Downgrades and irreversible upgrades count as lossy.
+/// Describes an upgrade or downgrade of feature levels. Downgrades and irreversible upgrades need a confirmation.
 pub fn set_features(
     direction: UpgradeType,
     levels: &[FeatureLevel],
@@ -60,9 +60,9 @@ pub fn set_features(
 
     let action =
         format!("{} {}", if is_upgrade { "upgrade" } else { "downgrade" }, counted(levels.len(), "feature"));
-    let risk = if !is_upgrade || is_one_way || moves_voters { Risk::Lossy } else { Risk::Careful };
     let targets = levels.iter().map(|level| format!("feature/{}", level.name)).collect();
-    Step { rows, effects, targets, ..Step::new(action, Operation::FEATURE_UPDATE, risk) }
+    let step = Step { rows, effects, targets, ..Step::new(action, Operation::FEATURE_UPDATE) };
+    if !is_upgrade || is_one_way || moves_voters { step.requested(review) } else { step }
 }
 
 pub fn add_voter(
@@ -87,7 +87,7 @@ pub fn add_voter(
         effects.push("an even number of voters tolerates no more failures than one voter fewer".to_owned());
     }
     let targets = vec![format!("controller/{id}")];
-    Step { effects, targets, ..Step::new(format!("add voter {id}"), Operation::QUORUM_ADD, Risk::Careful) }
+    Step { effects, targets, ..Step::new(format!("add voter {id}"), Operation::QUORUM_ADD) }
 }
 
 pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review: &mut Review) -> Step {
@@ -110,11 +110,8 @@ pub fn remove_voter(id: NodeId, is_leader: bool, after: &FaultTolerance, review:
     }
 
     let targets = vec![format!("controller/{id}")];
-    Step {
-        effects,
-        targets,
-        ..Step::new(format!("remove voter {id}"), Operation::QUORUM_REMOVE, Risk::Lossy)
-    }
+    Step { effects, targets, ..Step::new(format!("remove voter {id}"), Operation::QUORUM_REMOVE) }
+        .requested(review)
 }
 
 /// Describes the removal of a broker's registration, and removes the broker from the predicted state. Refuses it if the
@@ -148,13 +145,14 @@ pub fn unregister_broker(id: NodeId, state: &mut State, review: &mut Review) -> 
         review.report([Finding::consequence(Loss::Unchecked, text)]);
     }
 
-    unregister("broker", id, Operation::BROKER_UNREGISTER)
+    unregister("broker", id, Operation::BROKER_UNREGISTER, review)
 }
 
-pub fn unregister(role: &str, id: NodeId, operation: Operation) -> Step {
+pub fn unregister(role: &str, id: NodeId, operation: Operation, review: &mut Review) -> Step {
     Step {
         effects: vec!["its registration is removed; it registers again at its next start".to_owned()],
         targets: vec![format!("{role}/{id}")],
-        ..Step::new(format!("unregister {role} {id}"), operation, Risk::Lossy)
+        ..Step::new(format!("unregister {role} {id}"), operation)
     }
+    .requested(review)
 }

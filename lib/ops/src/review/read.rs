@@ -28,7 +28,7 @@ use tokio::time::timeout;
 
 use super::features::enables_eligible_leaders;
 use super::state::{AccessState, Caller, ScramLogin, State};
-use super::{limits, predict};
+use super::{judge, limits, predict};
 use crate::acl::authorizer::{Authorizer, broker_configs, knows_subnets, super_users, why_not_enforced};
 use crate::acl::right::Right;
 use crate::change::{Change, GroupOffsets, record_steps, service_steps};
@@ -40,7 +40,6 @@ use crate::partition::observe;
 use crate::reassign::disk_demand::Disks;
 use crate::reassign::throttle;
 use crate::topic::deletion::definitions;
-use crate::topic::lookup::existing_topics;
 use crate::topic::measure::{self, Ends};
 use crate::topic::usage::known_readers;
 use crate::topic_creation::require_numbers;
@@ -85,7 +84,10 @@ pub async fn state(client: &Client, changes: &[Change]) -> Result<State, OpsErro
 
 /// Returns the topic configs that the review looks at. All configs of thousands of topics take much time and memory.
 fn judged_keys(changes: &[Change]) -> Vec<&str> {
-    let mut keys = BTreeSet::from(kr_health::TOPIC_KEYS);
+    let mut keys = BTreeSet::new();
+    if changes.iter().any(judge::can_affect_health) {
+        keys.extend(kr_health::TOPIC_KEYS);
+    }
     for change in changes {
         if let Change::SetConfigs(edits, _) = change {
             keys.extend(limits::OTHER_KEYS);
@@ -164,11 +166,10 @@ async fn read_for_step(client: &Client, change: &Change, state: &mut State) -> R
 }
 
 async fn read_for_new_partitions(client: &Client, topics: &[&str], state: &mut State) {
-    let both =
-        async { tokio::join!(known_readers(client, topics), empty_topics(client, topics, &state.facts)) };
-    let ((readers, _), empty) = optional(client, both).await;
+    let both = async { tokio::join!(known_readers(client, topics), read_ends(client, topics, &state.facts)) };
+    let ((readers, _), ends) = optional(client, both).await;
     state.readers = readers;
-    state.empty_topics.extend(empty);
+    state.empty_topics.extend(empty_topics(topics, &ends, &state.facts));
 }
 
 async fn cluster_min_isr(client: &Client) -> Option<String> {
@@ -178,10 +179,12 @@ async fn cluster_min_isr(client: &Client) -> Option<String> {
 
 /// Reads the records that new configs affect, and the configs of the brokers if these change.
 async fn read_for_configs(client: &Client, changes: &[KeyChange], state: &mut State) {
-    state.expiring_records.extend(expiring_records(client, changes).await);
-    let affected = topics_with_affected_records(changes);
-    let empty = optional(client, empty_topics(client, &affected, &state.facts)).await;
-    state.empty_topics.extend(empty);
+    let affected =
+        Vec::from_iter(BTreeSet::from_iter(changes.iter().filter_map(topic_with_affected_records)));
+    let ends = optional(client, read_ends(client, &affected, &state.facts)).await;
+    state.empty_topics.extend(empty_topics(&affected, &ends, &state.facts));
+    let expiring = optional(client, expiring_records(client, changes, &ends, state)).await;
+    state.expiring_records.extend(expiring);
 
     let is_of_brokers =
         |change: &KeyChange| matches!(change.target, ConfigTarget::Broker(_) | ConfigTarget::BrokerDefault);
@@ -206,6 +209,12 @@ async fn read_deleted_positions(client: &Client, groups: &[GroupOffsets], state:
         let positions = Box::pin(client.positions(deleted, Bounds::OfLag));
         state.deleted_positions.extend(optional(client, positions).await);
     }
+}
+
+fn needs_partitions(change: &Change) -> bool {
+    let affects_records = |edit| topic_with_affected_records(edit).is_some();
+    judge::can_affect_health(change)
+        || matches!(change, Change::SetConfigs(edits, _) if edits.iter().any(affects_records))
 }
 
 /// Topics that changes touch.
@@ -284,8 +293,12 @@ pub(super) async fn partitions(client: &Client, changes: &[Change], keys: &[&str
         topic_configs = configs_of(topics.iter().map(|topic| topic.name.as_str()).collect()).await;
     } else if !names.is_empty() {
         let names = Vec::from_iter(names);
+        // Most configs concern neither replicas nor records. For those, the review only needs the ids of the topics.
+        let has_ids = names.iter().all(|name| client.view().topic(name).is_some());
+        let with_partitions = if has_ids && !changes.iter().any(needs_partitions) { &[] } else { &names[..] };
         let described;
-        (described, topic_configs) = tokio::join!(client.describe_topics(&names), configs_of(names.clone()));
+        (described, topic_configs) =
+            tokio::join!(client.describe_topics(with_partitions), configs_of(names.clone()));
         topics.extend(described?.into_iter().filter_map(|(_, topic)| topic.ok()));
     }
     // The prediction finds topics by binary search.
@@ -410,78 +423,58 @@ async fn free_names(client: &Client, topics: &[NewTopic]) -> Vec<String> {
     taken.into_iter().filter(|(_, is_taken)| !is_taken).map(|(name, _)| name).collect()
 }
 
+async fn read_ends(client: &Client, names: &[&str], facts: &Facts) -> Ends {
+    let partitions = measure::all_partitions(names.iter().filter_map(|name| predict::topic(facts, name)));
+    if partitions.is_empty() { Ends::default() } else { Ends::of(client, &partitions).await }
+}
+
 /// Returns those of these topics that are known to have no records.
-async fn empty_topics(client: &Client, names: &[&str], facts: &Facts) -> Vec<String> {
-    let topics: Vec<&Topic> = names.iter().filter_map(|name| predict::topic(facts, name)).collect();
-    if topics.is_empty() {
-        return Vec::new();
-    }
-
-    let ends = Ends::of(client, &measure::all_partitions(topics.iter().copied())).await;
-    topics
-        .into_iter()
-        .filter(|topic| ends.records(topic) == Some(0))
-        .map(|topic| topic.name.clone())
-        .collect()
+fn empty_topics(names: &[&str], ends: &Ends, facts: &Facts) -> Vec<String> {
+    let topics = names.iter().filter_map(|name| predict::topic(facts, name));
+    topics.filter(|topic| ends.records(topic) == Some(0)).map(|topic| topic.name.clone()).collect()
 }
 
-/// Returns the topics whose existing records a config other than `retention.ms` may affect. That one has an exact count.
-fn topics_with_affected_records(changes: &[KeyChange]) -> Vec<&str> {
-    let affects_records = |change: &&KeyChange| {
-        let effects = limits::of_topic(change, &Settings::new());
-        change.key != "retention.ms" && effects.iter().any(|effect| effect.needs_records)
+/// Returns the topic whose existing records a change may affect.
+fn topic_with_affected_records(change: &KeyChange) -> Option<&str> {
+    let ConfigTarget::Topic(name) = &change.target else { return None };
+    limits::of_topic(change, &Settings::new()).iter().any(|effect| effect.needs_records).then_some(name)
+}
+
+/// Counts the records that are older than the shorter `retention.ms` of their topics. Empty and unknown topics are left out.
+async fn expiring_records(
+    client: &Client,
+    changes: &[KeyChange],
+    ends: &Ends,
+    state: &State,
+) -> BTreeMap<String, i64> {
+    let with_cutoff = |change: &KeyChange| {
+        let name = topic_with_affected_records(change).filter(|name| !state.empty_topics.contains(*name))?;
+        let topic = predict::topic(&state.facts, name)?;
+        let retention_ms: i64 = change.after.as_ref()?.parse().ok()?;
+        Some((topic, OffsetSpec::Timestamp(state.now.as_millisecond().saturating_sub(retention_ms).max(0))))
     };
-    let names = changes.iter().filter(affects_records).filter_map(|change| match &change.target {
-        ConfigTarget::Topic(name) => Some(name.as_str()),
-        _ => None,
-    });
-    Vec::from_iter(names.collect::<BTreeSet<_>>())
-}
-
-/// Counts the records that are older than the shorter `retention.ms` of their topics. Unknown topics are left out.
-async fn expiring_records(client: &Client, changes: &[KeyChange]) -> BTreeMap<String, i64> {
-    let cutoffs_ms = retention_cutoffs_ms(changes, Timestamp::now().as_millisecond());
-    if cutoffs_ms.is_empty() {
+    let topics =
+        Vec::from_iter(changes.iter().filter(|change| change.key == "retention.ms").filter_map(with_cutoff));
+    if topics.is_empty() {
         return BTreeMap::new();
     }
 
-    let names: Vec<&str> = cutoffs_ms.keys().copied().collect();
-    let topics = existing_topics(client, &names).await.unwrap_or_default();
-    let partitions = measure::all_partitions(topics.values());
-    let at_cutoff = |name: &TopicPartition| (name.clone(), OffsetSpec::Timestamp(cutoffs_ms[&*name.topic]));
-    let wanted: Vec<_> = partitions.iter().map(at_cutoff).collect();
-    let (bounds, first_after_cutoff) = tokio::join!(
-        Ends::of(client, &partitions),
-        client.offsets_now(&wanted, IsolationLevel::ReadUncommitted)
-    );
+    let mut wanted = Vec::new();
+    for (topic, cutoff) in &topics {
+        wanted.extend(measure::all_partitions([*topic]).into_iter().map(|name| (name, *cutoff)));
+    }
+    let first_after_cutoff = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
 
     let count_expiring = |name: TopicPartition| {
-        let start = *bounds.starts.get(&name)?;
+        let start = *ends.starts.get(&name)?;
         let found = first_after_cutoff.get(&name)?.as_ref().ok()?;
         // Without a record after the cutoff, all records up to the end expire.
-        let first_kept = found.offset.or(bounds.ends.get(&name).copied())?;
+        let first_kept = found.offset.or(ends.ends.get(&name).copied())?;
         Some((first_kept - start).max(0))
     };
     let count =
         |topic: &Topic| measure::all_partitions([topic]).into_iter().map(count_expiring).sum::<Option<i64>>();
-    topics.values().filter_map(|topic| Some((topic.name.clone(), count(topic)?))).collect_map()
-}
-
-/// Returns the time before which records expire, for each topic whose `retention.ms` may become shorter.
-fn retention_cutoffs_ms(changes: &[KeyChange], now_ms: i64) -> BTreeMap<&str, i64> {
-    let mut cutoffs_ms = BTreeMap::new();
-    for change in changes.iter().filter(|change| change.key == "retention.ms") {
-        // A change of `retention.ms` has a consequence only if it may lower the value.
-        let may_be_shorter = !limits::of_topic(change, &Settings::new()).is_empty();
-        if may_be_shorter
-            && let ConfigTarget::Topic(name) = &change.target
-            && let Some(after) = &change.after
-            && let Ok(retention_ms) = after.parse::<i64>()
-        {
-            cutoffs_ms.insert(name.as_str(), now_ms.saturating_sub(retention_ms).max(0));
-        }
-    }
-    cutoffs_ms
+    topics.iter().filter_map(|(topic, _)| Some((topic.name.clone(), count(topic)?))).collect_map()
 }
 
 /// Reads the ACLs and the rights of this user, if the changes can take access away.

@@ -7,7 +7,7 @@ use kr_client::safety::Operation;
 use kr_text::count::counted;
 
 use super::keys;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::change::{Resend, ResendTarget, ResentKeys, WrittenRecord};
 use crate::finding::{Finding, Loss};
 use crate::keys::Doubt;
@@ -34,7 +34,7 @@ pub(super) fn send(
         Step {
             effects: vec!["later runs do not send them".to_owned()],
             targets: vec![source.clone()],
-            ..Step::new(action, Operation::GROUP_OFFSETS_SET, Risk::Lossy)
+            ..Step::new(action, Operation::GROUP_OFFSETS_SET)
         }
     } else if targets.is_empty() {
         return Step::default();
@@ -43,7 +43,7 @@ pub(super) fn send(
         let mut step = Step {
             effects: targets.iter().map(effect).collect(),
             targets: targets.iter().map(|target| target.topic.clone()).collect(),
-            ..Step::new(format!("resend {records} of \"{source}\""), Operation::PRODUCE, Risk::Lossy)
+            ..Step::new(format!("resend {records} of \"{source}\""), Operation::PRODUCE)
         };
         if group.is_some() {
             step.operations.push(Operation::GROUP_OFFSETS_SET);
@@ -58,7 +58,7 @@ pub(super) fn send(
         step.effects.push(format!("and {}", counted(unlisted, "more record")));
     }
     step.effects.extend(group.as_ref().map(|group| format!("group {group} stores the progress")));
-    step
+    step.requested(review)
 }
 
 /// Returns the finding for a doubt about the key of a record.
@@ -128,11 +128,10 @@ pub(super) fn write(record: &WrittenRecord, review: &mut Review) -> Step {
         Some((source, offset)) => format!("resend offset {offset} of {source} to \"{topic}\" as edited"),
         None => format!("write a record to \"{topic}\""),
     };
-    let risk = if *is_tombstone || *is_repeated { Risk::Lossy } else { Risk::Careful };
     let mut step = Step {
         effects: vec![effect(target)],
         targets: vec![topic.clone()],
-        ..Step::new(action, Operation::PRODUCE, risk)
+        ..Step::new(action, Operation::PRODUCE)
     };
 
     if *is_tombstone {
@@ -155,7 +154,7 @@ pub(super) fn write(record: &WrittenRecord, review: &mut Review) -> Step {
         let state = if *is_repeated { "was sent or skipped before" } else { "then counts as resent" };
         step.effects.push(format!("the dead letter {state}; group {group} stores that"));
     }
-    step
+    if *is_tombstone || *is_repeated { step.requested(review) } else { step }
 }
 
 fn effect(ResendTarget { topic, records, groups, knows_all_groups, originals }: &ResendTarget) -> String {

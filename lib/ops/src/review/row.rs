@@ -10,6 +10,7 @@ use kr_text::count::counted;
 use crate::finding::FOLDED_MIN;
 use crate::manifest::Object;
 use crate::manifest::config_value::show_value;
+pub use crate::subject::Subject;
 use crate::target::Target;
 
 /// Noun of an ACL. Its name is the whole change, so it never shares a line.
@@ -60,27 +61,6 @@ impl Sign {
     }
 }
 
-/// Object of a row.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Subject {
-    /// Kind of the object, in the singular.
-    pub noun: &'static str,
-    /// Name of the object.
-    pub name: String,
-}
-
-impl Subject {
-    /// Creates an object of any kind.
-    pub fn new(noun: &'static str, name: impl ToString) -> Self {
-        Self { noun, name: name.to_string() }
-    }
-
-    /// Creates a topic.
-    pub fn topic(name: impl ToString) -> Self {
-        Self::new("topic", name)
-    }
-}
-
 impl From<&ConfigTarget> for Subject {
     fn from(target: &ConfigTarget) -> Self {
         match target {
@@ -105,17 +85,6 @@ impl From<&Object> for Subject {
     }
 }
 
-impl fmt::Display for Subject {
-    /// Topics and partitions are known by their names alone.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match (self.noun, self.name.as_str()) {
-            ("topic" | "partition", name) => f.write_str(name),
-            (noun, "") => f.write_str(noun),
-            (noun, name) => write!(f, "{noun} {name}"),
-        }
-    }
-}
-
 /// Describes the change of a value in the units that people read: `retention.ms 7d -> 3d`.
 pub fn describe_value(key: &str, before: Option<&str>, after: Option<&str>) -> String {
     let [before, after] = [before, after].map(|value| show_value(key, value.unwrap_or("(not set)")));
@@ -131,6 +100,8 @@ pub struct ReviewRow {
     pub subject: Subject,
     /// Values in the units that people read, such as `retention.ms 7d -> 3d`. Empty if the name says all.
     pub detail: String,
+    /// True if the object may lose records, now or later.
+    pub loses_records: bool,
     /// Objects under which a failure of the change is reported.
     pub(crate) targets: Vec<Target>,
     /// Index of the step that makes the change.
@@ -140,7 +111,12 @@ pub struct ReviewRow {
 impl ReviewRow {
     /// Creates a row.
     pub fn new(sign: Sign, subject: Subject, detail: impl Into<String>) -> Self {
-        Self { sign, subject, detail: detail.into(), targets: Vec::new(), step: 0 }
+        Self { sign, subject, detail: detail.into(), loses_records: false, targets: Vec::new(), step: 0 }
+    }
+
+    /// States if the object may lose records.
+    pub(super) fn losing_records(self, loses_records: bool) -> Self {
+        Self { loses_records, ..self }
     }
 
     /// Adds the object under which a failure of the change is reported.
@@ -166,6 +142,8 @@ pub struct ReviewLine<'a> {
     pub subjects: Vec<&'a Subject>,
     /// Changes of each object.
     pub detail: String,
+    /// True if the object may lose records. It never shares a line.
+    pub loses_records: bool,
 }
 
 impl ReviewLine<'_> {
@@ -199,11 +177,15 @@ pub fn by_object(rows: &[ReviewRow]) -> Vec<ReviewLine<'_>> {
     for row in rows {
         let index = *indexes.entry((row.sign, &row.subject)).or_insert(lines.len());
         match lines.get_mut(index) {
-            Some(line) => line.detail.extend([", ", &row.detail]),
+            Some(line) => {
+                line.detail.extend([", ", &row.detail]);
+                line.loses_records |= row.loses_records;
+            }
             None => lines.push(ReviewLine {
                 sign: row.sign,
                 subjects: vec![&row.subject],
                 detail: row.detail.clone(),
+                loses_records: row.loses_records,
             }),
         }
     }
@@ -216,15 +198,17 @@ pub fn by_object(rows: &[ReviewRow]) -> Vec<ReviewLine<'_>> {
 pub fn fold(rows: &[ReviewRow]) -> Vec<ReviewLine<'_>> {
     let lines = by_object(rows);
     let mut equal: BTreeMap<_, Vec<&Subject>> = BTreeMap::new();
-    for line in &lines {
+    for line in lines.iter().filter(|line| !line.loses_records) {
         equal.entry(line.change()).or_default().extend(&line.subjects);
     }
 
     let mut folded = Vec::new();
     for mut line in lines {
-        let Entry::Occupied(subjects) = equal.entry(line.change()) else { continue };
-        if subjects.get().len() >= FOLDED_MIN && line.subjects[0].noun != ACL {
-            line.subjects = subjects.remove();
+        if !line.loses_records && line.subjects[0].noun != ACL {
+            let Entry::Occupied(subjects) = equal.entry(line.change()) else { continue };
+            if subjects.get().len() >= FOLDED_MIN {
+                line.subjects = subjects.remove();
+            }
         }
         folded.push(line);
     }
@@ -275,6 +259,16 @@ mod tests {
         assert_eq!(texts(&fold(&rows)), expected);
         assert_eq!(by_object(&rows).len(), 6);
         assert_eq!(action(&rows), "create 1 topic, change 5 topics");
+    }
+
+    #[test]
+    fn object_that_loses_records_keeps_its_line() {
+        let rows = ["a", "b", "c", "d", "e"].map(|topic| retention(topic).losing_records(topic == "c"));
+
+        assert_eq!(
+            texts(&fold(&rows)),
+            ["~ 4 topics, a ... e: retention.ms 7d -> 3d", "~ c: retention.ms 7d -> 3d"]
+        );
     }
 
     #[test]

@@ -5,7 +5,7 @@ use kr_text::count::counted;
 use kr_text::list::comma_separated;
 
 use super::row::{ReviewRow, Sign, Subject};
-use super::verdict::{Risk, Step};
+use super::verdict::{Review, Step};
 use crate::change::CompatibilityLevel;
 use crate::schema_deletion::DeletedSchemas;
 
@@ -14,11 +14,11 @@ pub fn register(subjects: Vec<String>) -> Step {
     Step {
         effects: subjects.iter().map(|subject| format!("{subject} gets a new version")).collect(),
         targets: subjects,
-        ..Step::new(action, Operation::SCHEMA_REGISTER, Risk::Routine)
+        ..Step::adding(action, Operation::SCHEMA_REGISTER)
     }
 }
 
-pub fn delete(deleted: &[DeletedSchemas]) -> Step {
+pub fn delete(deleted: &[DeletedSchemas], review: &mut Review) -> Step {
     let effect = |DeletedSchemas { target, ids, is_permanent, .. }: &DeletedSchemas| {
         let result = match is_permanent {
             true => format!(
@@ -34,8 +34,9 @@ pub fn delete(deleted: &[DeletedSchemas]) -> Step {
     Step {
         effects: deleted.iter().map(effect).collect(),
         targets: deleted.iter().map(|schemas| schemas.target.clone()).collect(),
-        ..Step::new(format!("{how}delete {versions}"), Operation::SCHEMA_DELETE, Risk::Lossy)
+        ..Step::new(format!("{how}delete {versions}"), Operation::SCHEMA_DELETE)
     }
+    .requested(review)
 }
 
 pub fn set_compatibility(levels: &[CompatibilityLevel]) -> Step {
@@ -47,6 +48,6 @@ pub fn set_compatibility(levels: &[CompatibilityLevel]) -> Step {
     Step {
         rows: changing().map(row).collect(),
         targets: changing().map(|level| level.target.clone()).collect(),
-        ..Step::new("change a compatibility level".to_owned(), Operation::SCHEMA_COMPATIBILITY, Risk::Careful)
+        ..Step::new("change a compatibility level".to_owned(), Operation::SCHEMA_COMPATIBILITY)
     }
 }

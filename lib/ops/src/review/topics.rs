@@ -13,7 +13,7 @@ use kr_text::list::first_few;
 
 use super::row::{ReviewRow, Sign, Subject};
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use super::{limits, predict};
 use crate::change::{PartitionIncrease, Trim};
 use crate::finding::{Finding, Loss, Mistake};
@@ -45,11 +45,7 @@ pub fn create(topics: &[NewTopic], state: &mut State, review: &mut Review) -> St
     Step {
         rows: topics.iter().map(row).collect(),
         targets: topics.iter().map(|topic| topic.name.clone()).collect(),
-        ..Step::new(
-            format!("create {}", counted(topics.len(), "topic")),
-            Operation::TOPIC_CREATE,
-            Risk::Routine,
-        )
+        ..Step::adding(format!("create {}", counted(topics.len(), "topic")), Operation::TOPIC_CREATE)
     }
 }
 
@@ -89,8 +85,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
         many => counted(many.len(), "topic"),
     };
     let action = format!("add {} to {subject}", counted(added, "partition"));
-    let mut step =
-        Step { partitions: added, ..Step::new(action, Operation::TOPIC_ADD_PARTITIONS, Risk::Careful) };
+    let mut step = Step { partitions: added, ..Step::new(action, Operation::TOPIC_ADD_PARTITIONS) };
     let mut consequences = Vec::new();
     for PartitionIncrease { topic: name, before, after, assignments, .. } in increases {
         predict::add_partitions(&mut state.facts, name, assignments);
@@ -100,7 +95,6 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
         step.rows.push(row.with_target(Target::Topic(name.clone())));
 
         if predict::topic(&state.facts, name).is_some_and(|topic| topic.is_internal) {
-            step.risk = Risk::Lossy;
             consequences
                 .push(Finding::consequence(Loss::ApplicationState, format!("{name}: {COORDINATORS_MOVE}")));
         } else if !state.empty_topics.contains(name) {
@@ -125,6 +119,7 @@ pub fn add_partitions(increases: &[PartitionIncrease], state: &mut State, review
             "group \"{}\" skips the first records of the new partitions if its auto.offset.reset is latest",
             reader.group.id
         ))
+        .about(Subject::new("group", &reader.group.id), "")
     }));
     step
 }
@@ -134,7 +129,9 @@ fn stranded_values(name: &str, state: &State) -> Option<Finding> {
     if let Some(application) = application_of(name) {
         let text =
             format!("{name}: {application} may depend on the number of partitions of its internal topic");
-        return Some(Finding::consequence(Loss::ApplicationState, text));
+        return Some(
+            Finding::consequence(Loss::ApplicationState, text).about(Subject::topic(name), application),
+        );
     }
 
     let Some(policy) =
@@ -143,10 +140,13 @@ fn stranded_values(name: &str, state: &State) -> Option<Finding> {
         let text = format!(
             "{name}: cleanup.policy is unknown: if the topic is compacted, old values of keys that move are never removed"
         );
-        return Some(Finding::consequence(Loss::Unchecked, text).unsaved());
+        return Some(Finding::consequence(Loss::Unchecked, text).unsaved().about(Subject::topic(name), ""));
     };
     let text = format!("{name}: the topic is compacted: old values of keys that move are never removed");
-    policy.value.contains("compact").then(|| Finding::consequence(Loss::KeyPlacement, text))
+    policy
+        .value
+        .contains("compact")
+        .then(|| Finding::consequence(Loss::KeyPlacement, text).about(Subject::topic(name), ""))
 }
 
 /// Describes the deletion of the oldest records of partitions. Reports each group that has not read them all.
@@ -164,7 +164,7 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
         (unread > 0).then(|| {
             let text =
                 format!("group \"{group}\" loses up to {} that it has not read", counted(unread, "record"));
-            Finding::consequence(Loss::UnreadRecords, text)
+            Finding::consequence(Loss::UnreadRecords, text).about(Subject::new("group", group), unread)
         })
     };
 
@@ -183,29 +183,29 @@ pub fn trim(trims: &[Trim], state: &State, review: &mut Review) -> Step {
         );
         ReviewRow::new(Sign::Change, Subject::new("partition", partition), detail)
             .with_target(Target::Partition(partition.clone()))
+            .losing_records(new_start > start)
     };
     let records: i64 = trims.iter().map(|trim| trim.new_start - trim.start).sum();
-    review.deletes_records |= records > 0;
     let action =
         format!("delete up to {} of {}", counted(records, "record"), counted(trims.len(), "partition"));
     Step {
         rows: trims.iter().map(row).collect(),
         targets: trims.iter().map(|trim| trim.partition.topic.to_string()).collect(),
         partitions: trims.len(),
-        ..Step::new(action, Operation::TOPIC_TRIM, Risk::Lossy)
+        ..Step::new(action, Operation::TOPIC_TRIM)
     }
+    .requested(review)
 }
 
 pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Review) -> Step {
     let action = format!("delete {}", counted(topics.len(), "topic"));
-    let mut step = Step::new(action, Operation::TOPIC_DELETE, Risk::Lossy);
+    let mut step = Step::new(action, Operation::TOPIC_DELETE);
     let deleted: BTreeSet<&str> = topics.iter().map(|(topic, _)| topic.name.as_str()).collect();
     state.facts.topics.retain(|topic| !deleted.contains(topic.name.as_str()));
 
     // The warning of a single loss has its records and clients. Several losses get a total, and these facts in their rows.
     let mut losses: Vec<Finding> = topics.iter().filter_map(|(topic, usage)| loss(topic, usage)).collect();
     for (topic, usage) in topics {
-        review.deletes_records |= usage.records != Some(0);
         step.targets.push(topic.name.clone());
 
         let mut detail = usage.describe_storage(topic, state.now);
@@ -213,7 +213,9 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
             detail.extend([", ", &usage.describe_use()]);
         }
         let row = ReviewRow::new(Sign::Delete, Subject::topic(&topic.name), detail);
-        step.rows.push(row.with_target(Target::Topic(topic.name.clone())));
+        step.rows.push(
+            row.with_target(Target::Topic(topic.name.clone())).losing_records(usage.records != Some(0)),
+        );
     }
     if losses.len() > 1 {
         let records = lost_records(topics.iter().map(|(_, usage)| usage.records).sum());
@@ -235,7 +237,7 @@ pub fn delete(topics: &[(Topic, TopicUsage)], state: &mut State, review: &mut Re
     if state.facts.profile.follows(Rule::DeletesInBackground) {
         review.report(topics.iter().filter_map(|(topic, _)| delayed_deletion(topic, state)));
     }
-    step
+    step.requested(review)
 }
 
 /// Returns a consequence if an application seems to keep its state in a topic.
@@ -243,7 +245,7 @@ pub(super) fn lost_state(topic: &str) -> Option<Finding> {
     let owner = system_owner(topic).or_else(|| application_of(topic))?;
     let text =
         format!("\"{topic}\" has the name of an internal topic of {owner}, which would lose its state");
-    Some(Finding::consequence(Loss::ApplicationState, text))
+    Some(Finding::consequence(Loss::ApplicationState, text).about(Subject::topic(topic), owner))
 }
 
 /// Returns a mistake for a topic whose owner works only if it keeps its partitions and all its records.

@@ -8,7 +8,7 @@ use kr_text::local_time::show_age;
 use kr_text::shell::operand;
 
 use super::state::State;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::finding::{Finding, Mistake};
 
 pub fn abort(transactions: &[OpenTransaction], review: &mut Review) -> Step {
@@ -16,7 +16,7 @@ pub fn abort(transactions: &[OpenTransaction], review: &mut Review) -> Step {
         [one] => format!("abort the transaction in {}", one.topic_partition),
         many => format!("abort {}", counted(many.len(), "hanging transaction")),
     };
-    let mut step = Step::new(action, Operation::TXN_ABORT, Risk::Lossy);
+    let mut step = Step::new(action, Operation::TXN_ABORT);
     for OpenTransaction { topic_partition, producer, transactional_id, verdict } in transactions {
         let since = producer.transaction_start.map_or("?".to_owned(), |offset| offset.0.to_string());
         step.targets.push(topic_partition.to_string());
@@ -40,10 +40,15 @@ pub fn abort(transactions: &[OpenTransaction], review: &mut Review) -> Step {
         step.effects
             .push("its coordinator may still commit the same transaction in other partitions".to_owned());
     }
-    step
+    step.requested(review)
 }
 
-pub fn fence(transactional_id: &str, transaction: &TransactionDescription, state: &State) -> Step {
+pub fn fence(
+    transactional_id: &str,
+    transaction: &TransactionDescription,
+    state: &State,
+    review: &mut Review,
+) -> Step {
     let producer_id = transaction.producer_id;
     let mut effects = vec![format!("producer {producer_id} of this id is fenced: its next request fails")];
     if transaction.is_committing() {
@@ -67,10 +72,9 @@ pub fn fence(transactional_id: &str, transaction: &TransactionDescription, state
         },
         // The request is that of a new producer with the same transactional id.
         operations: vec![Operation::TXN_ABORT, Operation::PRODUCE],
-        risk: Risk::Lossy,
-        rows: Vec::new(),
         effects,
         targets: vec![transactional_id.to_owned()],
-        partitions: 0,
+        ..Step::default()
     }
+    .requested(review)
 }

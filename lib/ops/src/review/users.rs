@@ -4,15 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::admin::{Principal, QuotaEntity};
 use kr_client::safety::Operation;
-use kr_client::undo::QuotaBefore;
 use kr_kafka::scram::ScramMechanism;
 use kr_text::count::counted;
 
 use super::limits;
 use super::row::{ReviewRow, Sign, Subject, describe_value};
 use super::state::AccessState;
-use super::verdict::{Review, Risk, Step};
+use super::verdict::{Review, Step};
 use crate::change::{NewCredential, Password, Token};
+use crate::edit::QuotaEdit;
 use crate::finding::{Correction, Finding, Loss, Mistake};
 use crate::passwords::PasswordSource;
 use crate::target::Target;
@@ -79,17 +79,13 @@ fn credential_row(credential: &NewCredential) -> ReviewRow {
 /// Describes new passwords. One that may be unchanged needs no `--yes`, so that a script can repeat its command.
 pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> Step {
     let existing: Vec<&NewCredential> = credentials.iter().filter(|credential| credential.replaces).collect();
-    let risk = if existing.is_empty() {
-        Risk::Routine
-    } else if existing.iter().all(|credential| credential.may_be_unchanged) {
-        review.report([Finding::note("Kafka cannot compare passwords, so existing ones are set again; clients with another password will be rejected")]);
-        Risk::Careful
+    let replaces = existing.iter().any(|credential| !credential.may_be_unchanged);
+    let note = if replaces {
+        "clients with a replaced password will be rejected; it cannot be restored"
     } else {
-        review.report([Finding::note(
-            "clients with a replaced password will be rejected; it cannot be restored",
-        )]);
-        Risk::Lossy
+        "Kafka cannot compare passwords, so existing ones are set again; clients with another password will be rejected"
     };
+    review.report(existing.first().map(|_| Finding::note(note)));
 
     let mut targets: Vec<String> = credentials.iter().map(|credential| credential.user.clone()).collect();
     targets.dedup();
@@ -99,11 +95,13 @@ pub fn set_credentials(credentials: &[NewCredential], review: &mut Review) -> St
 
     let action =
         format!("set the password of {}", one_or_many(&targets, "user", |name| format!("user \"{name}\"")));
-    Step {
+    let step = Step {
         rows: credentials.iter().map(credential_row).collect(),
         targets,
-        ..Step::new(action, Operation::USER_SET, risk)
-    }
+        only_adds: existing.is_empty(),
+        ..Step::new(action, Operation::USER_SET)
+    };
+    if replaces { step.requested(review) } else { step }
 }
 
 pub fn delete_credentials(
@@ -129,47 +127,35 @@ pub fn delete_credentials(
     Step {
         rows: credentials.iter().map(row).collect(),
         targets: credentials.iter().map(|(user, _)| user.clone()).collect(),
-        ..Step::new(
-            format!("delete {}", counted(credentials.len(), "credential")),
-            Operation::USER_SET,
-            Risk::Lossy,
-        )
+        ..Step::new(format!("delete {}", counted(credentials.len(), "credential")), Operation::USER_SET)
     }
+    .requested(review)
 }
 
-pub fn set_quotas(quotas: &[QuotaBefore], review: &mut Review) -> Step {
-    let entity = |quota: &QuotaBefore| QuotaEntity(quota.entity.clone()).to_string();
-    let value = |value: Option<f64>| value.map_or("none".to_owned(), |value| value.to_string());
-    review.report(quotas.iter().filter(|quota| limits::stops_clients(quota)).map(|quota| {
-        let text = format!(
-            "{} of {}: {} per second is so low that clients will time out",
-            quota.key,
-            entity(quota),
-            value(quota.after)
-        );
-        Finding::consequence(Loss::Availability, text).predicted()
+pub fn set_quotas(quotas: &[QuotaEdit], review: &mut Review) -> Step {
+    review.report(quotas.iter().filter(|edit| limits::stops_clients(edit)).filter_map(|edit| {
+        let (entity, name) = edit.key();
+        let text =
+            format!("{name} of {entity}: {} per second is so low that clients will time out", edit.after()?);
+        Some(Finding::consequence(Loss::Availability, text).predicted())
     }));
     let existing: BTreeSet<_> =
-        quotas.iter().filter(|quota| quota.before.is_some()).map(|quota| &quota.entity).collect();
-    let mut new = quotas.iter().filter(|quota| quota.after.is_some() && !existing.contains(&quota.entity));
-    review.report(new.find_map(|quota| mistaken_entity(&QuotaEntity(quota.entity.clone()))));
+        quotas.iter().filter(|edit| edit.before().is_some()).map(|edit| &edit.key().0).collect();
+    let mut new = quotas.iter().filter(|edit| edit.after().is_some() && !existing.contains(&edit.key().0));
+    review.report(new.find_map(|edit| mistaken_entity(&edit.key().0)));
 
-    let mut targets: Vec<String> = quotas.iter().map(entity).collect();
+    let mut targets: Vec<String> = quotas.iter().map(|edit| edit.key().0.to_string()).collect();
     targets.dedup();
     let action = format!("change the quotas of {}", one_or_many(&targets, "client", str::to_owned));
-    Step {
-        rows: quotas.iter().map(quota_row).collect(),
-        targets,
-        ..Step::new(action, Operation::QUOTA_SET, Risk::Careful)
-    }
+    Step { rows: quotas.iter().map(quota_row).collect(), targets, ..Step::new(action, Operation::QUOTA_SET) }
 }
 
-fn quota_row(quota: &QuotaBefore) -> ReviewRow {
-    let [before, after] = [quota.before, quota.after].map(|value| value.map(|value| value.to_string()));
-    let detail = describe_value(&quota.key, before.as_deref(), after.as_deref());
-
-    let entity = QuotaEntity(quota.entity.clone());
-    ReviewRow::new(Sign::Change, Subject::new("quota", &entity), detail).with_target(Target::Quota(entity))
+fn quota_row(edit: &QuotaEdit) -> ReviewRow {
+    let (entity, name) = edit.key();
+    let [before, after] = [edit.before(), edit.after()].map(|value| value.map(|value| value.to_string()));
+    let detail = describe_value(name, before.as_deref(), after.as_deref());
+    ReviewRow::new(Sign::Change, Subject::new("quota", entity), detail)
+        .with_target(Target::Quota(entity.clone()))
 }
 
 pub fn create_token(owner: Option<&Principal>) -> Step {
@@ -177,27 +163,23 @@ pub fn create_token(owner: Option<&Principal>) -> Step {
     Step {
         effects: vec![format!("anyone with this token has the permissions of {owner}")],
         targets: vec![owner],
-        ..Step::new("create a delegation token".to_owned(), Operation::TOKEN, Risk::Routine)
+        ..Step::adding("create a delegation token".to_owned(), Operation::TOKEN)
     }
 }
 
 pub fn renew_tokens(all: &[Token]) -> Step {
-    tokens("renew", Risk::Routine, "its expiry time is set anew, counted from now", all)
+    Step { only_adds: true, ..tokens("renew", "its expiry time is set anew, counted from now", all) }
 }
 
-pub fn expire_tokens(all: &[Token]) -> Step {
-    tokens(
-        "expire",
-        Risk::Lossy,
-        "once it has expired, new connections are rejected; open ones stay open",
-        all,
-    )
+pub fn expire_tokens(all: &[Token], review: &mut Review) -> Step {
+    tokens("expire", "once it has expired, new connections are rejected; open ones stay open", all)
+        .requested(review)
 }
 
-fn tokens(verb: &str, risk: Risk, effect: &str, all: &[Token]) -> Step {
+fn tokens(verb: &str, effect: &str, all: &[Token]) -> Step {
     Step {
         effects: vec![effect.to_owned()],
         targets: all.iter().filter_map(|token| token.id.clone()).collect(),
-        ..Step::new(format!("{verb} {}", counted(all.len(), "token")), Operation::TOKEN, risk)
+        ..Step::new(format!("{verb} {}", counted(all.len(), "token")), Operation::TOKEN)
     }
 }

@@ -12,7 +12,7 @@ use serde::Serialize;
 
 use super::row::ReviewRow;
 use crate::error::{Kind, OpsError};
-use crate::finding::{Finding, FindingType, KEY_KINDS, Mistake, Overrides};
+use crate::finding::{Finding, FindingType, KEY_KINDS, Loss, Mistake, Overrides};
 use crate::reassign::ids;
 
 /// Maximum number of new consequences that the refusal of a saved plan names.
@@ -27,7 +27,7 @@ pub enum Risk {
     Routine,
     /// Changes behaviour and can be undone; asks in a terminal.
     Careful,
-    /// Loses data or affects resources in use; asks in a terminal, and requires `--yes` without one.
+    /// Has a consequence; asks in a terminal, and requires `--yes` without one.
     Lossy,
 }
 
@@ -45,10 +45,8 @@ pub struct Review {
     pub action: String,
     /// Operations of the requests that will be sent, each once.
     pub operations: Vec<Operation>,
-    /// Highest risk of the steps.
+    /// Risk, which follows from the findings.
     pub risk: Risk,
-    /// True if records that exist now may be lost, at once or through a config.
-    pub deletes_records: bool,
     /// Changes of single objects.
     pub rows: Vec<ReviewRow>,
     /// Further details, one line each: totals, costs, affected clients.
@@ -57,10 +55,10 @@ pub struct Review {
     pub(crate) new_topics: BTreeMap<String, NewTopic>,
     /// Findings that do not stop the change, with one list for each kind. They include the overridden mistakes.
     pub findings: Vec<Vec<Finding>>,
+    /// Findings that only say what the change was asked to delete or reset. The rows show that, so these are not printed.
+    pub requested: Vec<Finding>,
     /// Mistakes that stop the change.
     pub refusals: Vec<Finding>,
-    /// Keys of the consequences that affect nothing at present. They need a confirmation, and a saved plan accepts them.
-    pub(super) dormant_keys: Vec<String>,
     /// Names of the changed objects.
     pub targets: Vec<String>,
     /// Number of partitions that are changed one by one. `max_blast` limits it like the targets.
@@ -101,7 +99,8 @@ impl PredictedPartition {
 pub(super) struct Step {
     pub action: String,
     pub operations: Vec<Operation>,
-    pub risk: Risk,
+    /// True if it leaves all that exists as it is, so that a terminal need not ask.
+    pub only_adds: bool,
     pub rows: Vec<ReviewRow>,
     pub effects: Vec<String>,
     pub targets: Vec<String>,
@@ -109,8 +108,20 @@ pub(super) struct Step {
 }
 
 impl Step {
-    pub fn new(action: String, operation: Operation, risk: Risk) -> Self {
-        Self { action, operations: vec![operation], risk, ..Self::default() }
+    pub fn new(action: String, operation: Operation) -> Self {
+        Self { action, operations: vec![operation], ..Self::default() }
+    }
+
+    pub fn adding(action: String, operation: Operation) -> Self {
+        Self { only_adds: true, ..Self::new(action, operation) }
+    }
+
+    /// Reports that the step deletes, resets or replaces what it names.
+    pub fn requested(self, review: &mut Review) -> Self {
+        review
+            .requested
+            .extend((!self.is_empty()).then(|| Finding::consequence(Loss::Requested, &self.action)));
+        self
     }
 
     /// Returns true if the step changes nothing.
@@ -128,7 +139,8 @@ impl Review {
         review
     }
 
-    /// Returns an error with exit code 6 for the first refusal. Its hints have the other kinds, and the override of all.
+    /// Returns an error with exit code 6 for the first refusal. Its hints have the other kinds and losses, and the
+    /// override of all.
     pub fn check(&self) -> Result<(), OpsError> {
         let Some(first) = self.refusals.first() else { return Ok(()) };
         let mut error = self.refused(&first.text);
@@ -136,14 +148,15 @@ impl Review {
         let mut mistakes = Vec::new();
         for refusal in &self.refusals {
             let FindingType::Mistake(mistake) = refusal.kind else { continue };
-            if mistakes.contains(&mistake) {
+            let is_repeated = mistakes.contains(&mistake);
+            if is_repeated && !refusal.kind.loses_records() {
                 continue;
             }
             if !mistakes.is_empty() {
                 error.hints.push(format!("also, {}", refusal.text));
             }
             error.hints.extend(refusal.hints.iter().cloned());
-            mistakes.push(mistake);
+            mistakes.extend((!is_repeated).then_some(mistake));
         }
         Err(error.hint(override_hint(&mistakes)))
     }
@@ -166,7 +179,7 @@ impl Review {
 
     /// Returns the identities of all harmful consequences, for a saved plan.
     pub fn consequences(&self) -> BTreeSet<String> {
-        let keys = self.all_findings().flat_map(|finding| &finding.keys).chain(&self.dormant_keys);
+        let keys = self.all_findings().flat_map(|finding| &finding.keys);
         keys.cloned().chain(KEY_KINDS.map(str::to_owned)).collect()
     }
 
@@ -193,7 +206,6 @@ impl Review {
 
     /// Adds the step with this index, and returns its action.
     pub(super) fn add(&mut self, index: usize, step: Step) -> String {
-        self.raise(step.risk);
         for operation in step.operations {
             if !self.operations.contains(&operation) {
                 self.operations.push(operation);
@@ -206,10 +218,6 @@ impl Review {
         self.targets.dedup();
         self.partitions += step.partitions;
         step.action
-    }
-
-    pub(super) fn raise(&mut self, risk: Risk) {
-        self.risk = self.risk.max(risk);
     }
 
     /// Adds findings of one kind, unless an earlier step had the same ones.
@@ -229,10 +237,14 @@ impl Review {
             name.topic == other_name.topic && finding.kind == other.kind
         });
         self.report(groups.map(|all| {
-            let keys = all.iter().flat_map(|(_, finding)| finding.keys.clone()).collect();
-            let mut first = Finding { keys, ..all[0].1.clone() };
+            let mut first = all[0].1.clone();
+            first.keys = all.iter().flat_map(|(_, finding)| finding.keys.clone()).collect();
             if all.len() > 1 {
                 first.text += &format!(" (and {} of this topic)", counted(all.len() - 1, "more partition"));
+                first
+                    .subject
+                    .iter_mut()
+                    .for_each(|(_, statement)| *statement += &format!(" in {}", all.len()));
             }
             first
         }));

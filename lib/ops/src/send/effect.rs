@@ -26,12 +26,12 @@ pub fn has_effect(change: &Change, sent: &Sent) -> bool {
             names.iter().any(|name| sent.may_be_made(&Target::Partition(name.clone())))
         }
         Change::AddAcls(acls) | Change::RemoveAcls(acls) => {
-            acls.iter().any(|acl| sent.may_be_made(&Target::Acl(acl.clone())))
+            acls.iter().any(|edit| edit.is_change() && sent.may_be_made(&Target::Acl(edit.key().clone())))
         }
         Change::DeleteCredentials(old) => {
             old.iter().any(|(user, _)| sent.may_be_made(&Target::User(user.clone())))
         }
-        Change::SetQuotas(quotas) => quotas.iter().any(|quota| quota.before != quota.after),
+        Change::SetQuotas(quotas) => quotas.iter().any(|edit| edit.is_change()),
         Change::SetOffsets(groups) | Change::CreateGroups(groups) => {
             // Even its current start offset makes a share group forget its acknowledgements.
             groups.iter().any(|group| {

@@ -15,6 +15,7 @@ mod dry_run;
 mod effect;
 mod lost_responses;
 mod moves;
+mod offline;
 mod offsets;
 mod planned_leaders;
 mod requests;
@@ -30,10 +31,11 @@ use self::checks::BeforeWait;
 pub use self::dry_run::validate;
 use self::effect::PendingChanges;
 use self::lost_responses::BeforeStep;
+pub(crate) use self::offline::check_offline;
 use self::schemas::RegistrySender;
 pub use self::sent::Sent;
 pub use self::throttles::finish_earlier_runs;
-use crate::change::{Change, Source};
+use crate::change::Change;
 use crate::error::OpsError;
 use crate::identity::Servers;
 use crate::observer::{Observer, UndoEvent};
@@ -123,7 +125,7 @@ async fn send_to_brokers(
     let mut before_wait = None;
     for (index, change) in intent.changes.iter().enumerate() {
         has_moved |= matches!(change, Change::MoveReplicas(_));
-        if has_moved && intent.source == Source::Computed && intent.undoes.is_none() {
+        if has_moved && intent.is_from_files() {
             wait_for_current_metadata(client).await;
         }
         Box::pin(checks::before_step(client, reviewed, index, before_wait.take(), observer)).await?;

@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 
 use kr_client::admin::{
-    CredentialChange, Election, NewPartitions, OpenTransaction, QuotaEdits, QuotaEntity, Reassignment,
-    TopicPartition, TrimTarget,
+    CredentialChange, Election, NewPartitions, OpenTransaction, Reassignment, TopicPartition, TrimTarget,
 };
 use kr_client::{Client, Error, ErrorCode};
 use kr_kafka::scram::ScramMechanism;
@@ -31,6 +30,7 @@ use crate::reassign::planned_leaders::{needed_elections, not_elected};
 use crate::reassign::requested::to_factors;
 use crate::reassign::throttle::Throttler;
 use crate::report::{Failure, Report, failures};
+use crate::resource::{acl, quota};
 
 /// Sends one step, and adds the answers.
 pub async fn send(
@@ -55,8 +55,8 @@ pub async fn send(
         Change::MoveDirectories(moves) => move_directories(client, moves, sent).await,
         Change::ElectLeaders(election, partitions) => elect(client, *election, partitions, sent).await?,
         Change::AddAcls(acls) | Change::RemoveAcls(acls) if acls.is_empty() => {}
-        Change::AddAcls(acls) => sent.record(client.create_acls(acls).await?, Target::Acl),
-        Change::RemoveAcls(acls) => sent.record(client.delete_acls(acls).await?, Target::Acl),
+        Change::AddAcls(acls) => sent.record(client.create_acls(&acl::all(acls)).await?, Target::Acl),
+        Change::RemoveAcls(acls) => sent.record(client.delete_acls(&acl::all(acls)).await?, Target::Acl),
         Change::SetCredentials(new) => {
             sent.record(client.alter_users(&credentials(new, options)?).await?, Target::User)
         }
@@ -175,14 +175,7 @@ pub async fn send_or_validate(
             sent.record([(name(&target), result)], |_| Target::Configs(target.clone()));
         }
     } else if let Change::SetQuotas(quotas) = change {
-        let mut edits: BTreeMap<QuotaEntity, QuotaEdits> = BTreeMap::new();
-        for quota in quotas {
-            edits
-                .entry(QuotaEntity(quota.entity.clone()))
-                .or_default()
-                .insert(quota.key.clone(), quota.after);
-        }
-        sent.record(client.alter_quotas(&Vec::from_iter(edits), validate_only).await?, Target::Quota);
+        sent.record(client.alter_quotas(&quota::request(quotas), validate_only).await?, Target::Quota);
     } else if let Change::SetFeatures(direction, levels) = change {
         let updates: Vec<_> =
             levels.iter().map(|level| (level.name.clone(), level.after, *direction)).collect();

@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_client::admin::{
-    Acl, CommittedOffset, ConfigTarget, GroupType, NewTopic, QuotaEntity, TopicPartition,
-};
+use kr_client::admin::{Acl, CommittedOffset, ConfigTarget, GroupType, NewTopic, TopicPartition};
 use kr_client::undo::{
     AclEntry, ConfigsBefore, Irreversible, OffsetBefore, ReplicasBefore, RequestedTopic, UndoData,
 };
@@ -17,8 +15,11 @@ use crate::change::{
     Change, DeletedGroup, GroupOffsets, NewCredential, ReplicaMoves, record_steps, service_steps,
 };
 use crate::config::key_change::KeyChange;
+use crate::edit::AclEdit;
 use crate::reassign::ids;
 use crate::reassign::plan::Move;
+use crate::resource::acl;
+use crate::resource::quota;
 use crate::review::state::OldTopics;
 
 /// Function that returns true for the objects that a step has changed.
@@ -27,7 +28,8 @@ type IsChanged<'a> = &'a dyn Fn(&Target) -> bool;
 /// Returns the parts that undo a step, except for the objects that `sent` shows to be unchanged.
 pub fn of(change: &Change, old_topics: &OldTopics, sent: &Sent) -> Vec<UndoData> {
     let is_changed = &|target: &Target| sent.may_be_made(target);
-    let entries = |acls: &[Acl]| {
+    let entries = |edits: &[AclEdit]| {
+        let acls = acl::changed(edits);
         acls.iter().filter(|acl| is_changed(&Target::Acl(Acl::clone(acl)))).map(AclEntry::from).collect()
     };
 
@@ -50,9 +52,7 @@ pub fn of(change: &Change, old_topics: &OldTopics, sent: &Sent) -> Vec<UndoData>
             Vec::from_iter(lost(old.iter().map(|(user, mechanism)| password(user, *mechanism)).collect()))
         }
         Change::SetQuotas(quotas) => {
-            let changed =
-                quotas.iter().filter(|quota| is_changed(&Target::Quota(QuotaEntity(quota.entity.clone()))));
-            vec![UndoData::Quotas { quotas: changed.cloned().collect() }]
+            vec![quota::stored(quotas.iter().filter(|edit| is_changed(&Target::Quota(edit.key().0.clone()))))]
         }
         Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
             let restored = groups.iter().map(|group| of_offsets(group, is_changed));

@@ -3,7 +3,7 @@
 //! Only timestamps count. An emptied partition shows nothing by itself, whatever its retention is: a trim, or a retention that
 //! was lower for a while, leaves the same offsets behind.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use kr_client::admin::{FoundOffset, OffsetSpec, TopicPartition};
@@ -89,6 +89,14 @@ pub(super) type Lookups = BTreeMap<TopicPartition, Result<FoundOffset, Error>>;
 pub(super) async fn lookups(client: &Client, partitions: &[TopicPartition], position: OffsetSpec) -> Lookups {
     let wanted: Vec<_> = partitions.iter().map(|partition| (partition.clone(), position)).collect();
     client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await
+}
+
+/// Returns those of these topics that are known to have no record from a time on.
+pub(crate) async fn unwritten_since(client: &Client, topics: &[&Topic], time: Timestamp) -> BTreeSet<String> {
+    let writes = Writes::read(client, topics).await.since(client, topics, time.as_millisecond()).await;
+    let is_unwritten =
+        |write: &RecentWrite| matches!(write, RecentWrite::RuledOut | RecentWrite::Untraceable);
+    writes.into_iter().filter(|(_, write)| is_unwritten(write)).map(|(name, _)| name).collect()
 }
 
 /// Returns true if the broker is too old for a lookup.

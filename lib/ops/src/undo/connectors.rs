@@ -8,10 +8,10 @@ use kr_text::count::counted;
 use kr_text::shell::operand;
 
 use super::connector_secrets::{EarlierConfig, MissingSecrets, SuppliedSecrets, earlier_config, failure};
-use super::value::RestoredValue;
 use crate::connectors::{ConnectorAction, ConnectorSteps};
 use crate::error::OpsError;
 use crate::report::Failure;
+use crate::restored_value::RestoredValue;
 use crate::send::Target;
 
 const ABSENT: &str = "(absent)";

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use kr_client::Client;
 use kr_kafka::scram::ScramMechanism;
 
-use super::value::RestoredValue;
 use crate::error::OpsError;
+use crate::restored_value::RestoredValue;
 use crate::send::Target;
 
 /// Returns the credentials of all users, each with the number of its mechanism.

@@ -8,9 +8,9 @@ use kr_text::list::first_few;
 use kr_text::shell;
 
 use super::intent::ACTION_PREFIX;
-use super::value::RestoredValue;
 use crate::error::{Kind, OpsError};
 use crate::finding::{Finding, Mistake};
+use crate::restored_value::RestoredValue;
 
 /// Maximum number of objects that an error names.
 pub(super) const NAMES_MAX: usize = 10;

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use jiff::Timestamp;
 use kr_client::Client;
-use kr_client::admin::{Acl, ConfigTarget, GroupType};
+use kr_client::admin::{ConfigTarget, GroupType};
 use kr_client::journal::JournalEntry;
 use kr_client::safety::Operation;
-use kr_client::undo::{AclEntry, QuotaBefore, ReplicasBefore, TopicBefore, UndoData};
+use kr_client::undo::{ReplicasBefore, TopicBefore, UndoData};
 use kr_kafka::scram::ScramMechanism;
 use kr_maps::CollectMap;
 use kr_text::local_time::show_rfc3339;
@@ -22,7 +23,9 @@ use crate::reassign::planned_leaders::{needed_elections, not_elected};
 use crate::reassign::requested::{self, remaining_moves};
 use crate::reassign::{nodes, partition_of};
 use crate::topic::connectors::Workers;
+use crate::topic::lookup::existing_topics;
 use crate::topic::usage::existing_with_usage;
+use crate::topic::writes::unwritten_since;
 
 /// Start of the action of an undo, by which the journal tells it from other changes.
 pub(super) const ACTION_PREFIX: &str = "undo \"";
@@ -72,18 +75,7 @@ pub async fn of_parts(
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
                 changes.push(offsets(entry, plan))
             }
-            UndoData::Acls { added, removed } => {
-                let acls = |entries: &[AclEntry]| entries.iter().map(Acl::from).collect();
-                changes.extend([Change::AddAcls(acls(removed)), Change::RemoveAcls(acls(added))]);
-            }
-            UndoData::Quotas { quotas } => {
-                let reversed = |quota: &QuotaBefore| QuotaBefore {
-                    before: quota.after,
-                    after: quota.before,
-                    ..quota.clone()
-                };
-                changes.push(Change::SetQuotas(quotas.iter().map(reversed).collect()));
-            }
+            UndoData::Acls { .. } | UndoData::Quotas { .. } => changes.extend_from_slice(&plan.edits),
             UndoData::DeleteCredentials { credentials } => {
                 let named =
                     |(user, mechanism): &(String, i8)| (user.clone(), ScramMechanism::from_wire(*mechanism));
@@ -95,7 +87,24 @@ pub async fn of_parts(
             | UndoData::Parts { .. } => {}
         }
     }
-    Ok(Intent { findings, ..intent(entry, changes) })
+    let unwritten_topics = unwritten_topics(client, entry, &changes).await?;
+    Ok(Intent { findings, unwritten_topics, ..intent(entry, changes) })
+}
+
+/// Returns the topics whose configs are restored, and which have got no record since the change.
+async fn unwritten_topics(
+    client: &Client,
+    entry: &JournalEntry,
+    changes: &[Change],
+) -> Result<BTreeSet<String>, OpsError> {
+    let of_configs = changes.iter().filter(|change| matches!(change, Change::SetConfigs(..)));
+    let names = Vec::from_iter(of_configs.flat_map(Change::topics));
+    let Some(begun) = entry.begun.at.parse::<Timestamp>().ok().filter(|_| !names.is_empty()) else {
+        return Ok(BTreeSet::new());
+    };
+
+    let topics = existing_topics(client, &names).await?;
+    Ok(client.without_gaps(unwritten_since(client, &Vec::from_iter(topics.values()), begun)).await)
 }
 
 fn evened_factor(topic: &TopicBefore) -> Option<Finding> {

@@ -4,7 +4,7 @@
 
 use kr_client::undo::UndoData;
 
-use crate::change::{Change, Intent, Source};
+use crate::change::{Change, Intent};
 use crate::observer::UndoEvent;
 
 /// Undo of a change in progress.
@@ -21,10 +21,7 @@ impl UndoLog {
     /// Creates the log of a change that has not been sent yet.
     pub fn new(intent: &Intent) -> Self {
         let is_copy = intent.changes.iter().any(|change| matches!(change, Change::CopyRecords(_)));
-        Self {
-            is_plan: is_copy || intent.source == Source::Computed && intent.undoes.is_none(),
-            ..Self::default()
-        }
+        Self { is_plan: is_copy || intent.is_from_files(), ..Self::default() }
     }
 
     /// Applies an event. Returns the undo that the journal must have before the sender goes on, if it has changed.

@@ -4,7 +4,6 @@
 //! compares the cluster with the change, and [`replaced`] finds the objects that only share a name with the changed ones.
 //! [`log`] collects the undo while a change is sent. The other files handle one kind of change each.
 
-mod acls;
 pub mod connector_secrets;
 pub mod connectors;
 mod credentials;
@@ -15,9 +14,7 @@ pub mod log;
 mod offsets;
 pub mod parts;
 pub mod planned;
-mod quotas;
 pub mod registry;
 pub mod registry_checks;
 pub mod replaced;
 pub mod undo_plan;
-pub mod value;

@@ -11,12 +11,12 @@ use kr_client::admin::{CommittedOffset, NewOffset, TopicPartition};
 use kr_client::undo::OffsetBefore;
 use kr_wire::ids::{LeaderEpoch, Offset, PartitionId};
 
-use super::value::RestoredValue;
 use crate::change::OffsetEdit;
 use crate::error::OpsError;
 use crate::finding::{Finding, Loss};
 use crate::group::reset::changes::logs;
 use crate::group::reset::plan::nearest_valid;
+use crate::restored_value::RestoredValue;
 use crate::send::Target;
 
 /// Returns the partition of an offset.

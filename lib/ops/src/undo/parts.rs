@@ -13,13 +13,13 @@ use kr_text::list::first_few;
 use super::entry::NAMES_MAX;
 use super::leftovers::not_restored;
 use super::undo_plan::{UndoPlan, offsets_of};
-use super::value::RestoredValue;
 use super::{credentials, offsets};
 use crate::error::OpsError;
 use crate::finding::Finding;
 use crate::group::changeable::{find_changeable_groups, without_wait_hint};
 use crate::observer::Observer;
 use crate::report::Report;
+use crate::restored_value::RestoredValue;
 use crate::send::{Sent, Target};
 use crate::topic::lookup::existing_topics;
 

@@ -15,13 +15,13 @@ use super::entry::changed_since;
 use super::intent::{intent, of_parts};
 use super::leftovers::Leftovers;
 use super::undo_plan::UndoPlan;
-use super::value::RestoredValue;
 use super::{connectors, leftovers, parts, registry, registry_checks, replaced};
 use crate::change::{Change, Intent};
 use crate::error::OpsError;
 use crate::finding::{Finding, Loss};
 use crate::observer::Observer;
 use crate::report::{Failure, Report};
+use crate::restored_value::RestoredValue;
 use crate::send::{Sent, Target};
 use crate::topic::connectors::Workers;
 

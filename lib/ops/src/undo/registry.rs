@@ -9,10 +9,10 @@ use kr_registry::{Deleted, Registry, Version};
 use kr_schema::Level;
 
 use super::leftovers::not_restored;
-use super::value::RestoredValue;
 use crate::change::{Change, CompatibilityLevel};
 use crate::error::OpsError;
 use crate::report::Failure;
+use crate::restored_value::RestoredValue;
 use crate::schema_deletion::DeletedSchemas;
 use crate::send::Target;
 

@@ -13,13 +13,15 @@ use kr_wire::fetch::IsolationLevel;
 use kr_wire::ids::{NodeId, PartitionId};
 
 use super::offsets::{self, OffsetEdits, OffsetsByGroup};
-use super::value::RestoredValue;
+use crate::change::Change;
 use crate::config::edit;
 use crate::config::key_change::{KeyChange, restoring, target};
 use crate::error::{Kind, OpsError};
 use crate::finding::Finding;
 use crate::reassign::earlier_runs::has_same_brokers;
 use crate::reassign::{nodes, partition_of};
+use crate::resource::{acl, quota};
+use crate::restored_value::RestoredValue;
 use crate::send::Target;
 use crate::topic::lookup::{existing_topics, is_unknown};
 use crate::topic::measure;
@@ -32,6 +34,8 @@ pub struct UndoPlan {
     pub steps: Vec<RestoredValue>,
     /// Changes of configs, if the undo restores any.
     pub configs: Vec<KeyChange>,
+    /// Steps that restore ACLs or quotas.
+    pub(super) edits: Vec<Change>,
     /// Changes of committed offsets, if the undo restores any.
     pub(super) offsets: OffsetEdits,
     /// Findings about values that cannot be restored exactly.
@@ -57,6 +61,8 @@ impl UndoPlan {
         let mut changes = Vec::new();
         let mut edits = OffsetEdits::new();
         let mut findings = Vec::new();
+        let mut of_resources = Vec::new();
+        let values;
         let mut missing = BTreeSet::new();
         let steps = match undo {
             UndoData::Configs { resources } => configs(client, resources, &mut changes, &mut missing).await?,
@@ -68,15 +74,28 @@ impl UndoPlan {
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
                 offsets::compare(client, &offsets_of(undo), &mut edits, &mut findings).await?
             }
-            UndoData::Acls { added, removed } => super::acls::compare_acls(client, added, removed).await?,
-            UndoData::Quotas { quotas } => super::quotas::compare_quotas(client, quotas).await?,
+            UndoData::Acls { added, removed } => {
+                (of_resources, values) = acl::undo(&acl::read(client).await?, added, removed);
+                values
+            }
+            UndoData::Quotas { quotas } => {
+                (of_resources, values) = quota::undo(&quota::read(client).await?, quotas);
+                values
+            }
             UndoData::DeleteCredentials { credentials } => super::credentials::describe(credentials),
             UndoData::Irreversible(_) => Vec::new(),
             UndoData::Parts { .. } | UndoData::Registry { .. } | UndoData::Connectors { .. } => {
                 return Err(nested_parts());
             }
         };
-        Ok(Self { steps, configs: changes, offsets: edits, findings, missing_topics: missing })
+        Ok(Self {
+            steps,
+            configs: changes,
+            edits: of_resources,
+            offsets: edits,
+            findings,
+            missing_topics: missing,
+        })
     }
 }
 

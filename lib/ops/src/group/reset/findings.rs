@@ -9,6 +9,7 @@ use super::changes::GroupChange;
 use super::offset_change::OffsetChange;
 use super::positions::Target;
 use crate::finding::{Finding, Loss, Mistake};
+use crate::subject::Subject;
 
 /// Time by which the clock that a time comes from may be ahead of the one of this machine.
 const CLOCK_SKEW_MS: i64 = 60_000;
@@ -98,5 +99,5 @@ fn skipped_records(target: &Target, change: &GroupChange, now_ms: i64) -> Option
         }
         _ => Finding::consequence(Loss::RequestedSkip, text),
     };
-    Some(finding.unsaved())
+    Some(finding.unsaved().about(Subject::new("group", &change.group), skipped))
 }

@@ -1,40 +1,37 @@
-//! Finds the named groups of a reset that do not exist. Kafka would create them with the commit.
+//! Finds the named groups of a reset that are probably misspelled. Kafka would create them with the commit.
 
 use std::collections::BTreeMap;
 
 use kr_client::Client;
-use kr_text::list::first_few;
 use kr_text::shell::{operand_with, option, word};
-use kr_text::spelling;
+use kr_text::spelling::resembles;
 
-use super::positions::{GROUPS_NAMED, Target};
+use super::positions::Target;
 use super::request::ResetRequest;
 use crate::finding::{Correction, Finding, Mistake};
 use crate::group::changeable::ChangeableGroup;
 
-/// Returns a mistake if some of the groups do not exist. A group that cannot be described is not among them.
+/// Returns a mistake for each group that does not exist, and whose name resembles that of an existing one.
 pub async fn find(
     client: &Client,
     groups: &BTreeMap<String, ChangeableGroup>,
     request: &ResetRequest<'_>,
-) -> Option<Finding> {
-    let unknown: Vec<&str> =
-        groups.iter().filter(|(_, group)| group.state.is_none()).map(|(name, _)| name.as_str()).collect();
-    let text = match unknown.as_slice() {
-        [] => return None,
-        [name] => format!("group \"{name}\" does not exist"),
-        names => format!("these groups do not exist: {}", first_few(names, GROUPS_NAMED)),
-    };
-    let mut mistake = Finding::mistake(Mistake::UnknownGroup, text);
-
-    // Without the list of groups, only the suggestions are missing.
-    let known = client.visible_groups().await.map(|(groups, _)| groups).unwrap_or_default();
-    for name in unknown.iter().take(GROUPS_NAMED) {
-        if let Some(near) = spelling::nearest(name, known.iter().map(|group| group.id.as_str())) {
-            mistake = mistake.corrected(Correction::new(name, near));
-        }
+) -> Vec<Finding> {
+    let unknown =
+        Vec::from_iter(groups.iter().filter(|(_, group)| group.state.is_none()).map(|(name, _)| name));
+    if unknown.is_empty() {
+        return Vec::new();
     }
-    Some(mistake.hint(format!("to create a group, use `kr {}`", creating_command(unknown[0], request))))
+
+    // A new group takes nothing from the others, so it is created even if they cannot be listed.
+    let known = client.visible_groups().await.map(|(groups, _)| groups).unwrap_or_default();
+    let mistake = |name: &String| {
+        let meant = known.iter().find(|group| resembles(name, &group.id))?;
+        let mistake = Finding::mistake(Mistake::UnknownGroup, format!("group \"{name}\" does not exist"));
+        let hint = format!("to create a group, use `kr {}`", creating_command(name, request));
+        Some(mistake.corrected(Correction::new(name, &meant.id)).hint(hint))
+    };
+    unknown.into_iter().filter_map(mistake).collect()
 }
 
 /// Returns the command that creates a group with the offsets of the reset.

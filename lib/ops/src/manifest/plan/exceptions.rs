@@ -6,7 +6,7 @@
 use kr_kafka::topic_name;
 
 use super::{Change, ChangePlan, Impossible};
-use crate::finding::{Finding, Loss};
+use crate::finding::{Finding, Mistake};
 use crate::manifest::model::{Manifest, Object, Section};
 use crate::manifest::scope::{Selector, value_of};
 use crate::topic::internal::application_patterns;
@@ -86,7 +86,7 @@ fn report_if_meant_as_regex(
         )
     };
     if let Some(change) = plan.changes.iter().find(may_be_meant) {
-        plan.scope_findings.push(Finding::consequence(Loss::SideEffect, text(change)).unsaved());
+        plan.scope_findings.push(Finding::mistake(Mistake::UnstatedLoss, text(change)).unsaved().hint(HINT));
     } else if let Some(change) = plan.unpruned.iter().find(may_be_meant) {
         plan.scope_findings.push(Finding::note(text(change)));
     }

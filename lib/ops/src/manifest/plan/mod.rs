@@ -1,8 +1,8 @@
 //! Computes the changes that make a cluster match a manifest. There is no stored state: the same cluster and files give
 //! the same plan, so the plan after an interruption is the rest of the previous one.
 //!
-//! Declared objects are created and updated. Others are deleted only on request, and only inside the scope. A part of
-//! the cluster that is unknown is left alone.
+//! Declared objects are created and updated. Other objects, configs and quotas are removed only on request, and only inside
+//! the scope. A part of the cluster that is unknown is left alone.
 
 mod change;
 mod exceptions;
@@ -19,10 +19,10 @@ use kr_maps::CollectMap;
 use kr_text::list::first_few;
 
 pub use self::change::{Action, Change, Difference, Stage};
+use crate::acl::is_ineffective_grant;
 use crate::finding::Finding;
 use crate::manifest::config_value::is_throttle;
 use crate::manifest::model::{Manifest, Object, Topic, User};
-use crate::manifest::scope::Scope;
 
 /// Kafka's default number of iterations for a SCRAM credential.
 pub const DEFAULT_ITERATIONS: i32 = 4096;
@@ -44,6 +44,8 @@ pub struct ClusterState {
 pub struct PlanOptions<'a> {
     /// True to delete the objects in the scope that are not declared.
     pub prune: bool,
+    /// True to find all configs that the files omit, even without pruning. That takes longer than reading the listed ones.
+    pub finds_kept: bool,
     /// Users whose password is given. It cannot be compared, so it is set for each of their mechanisms.
     pub given_passwords: &'a [String],
 }
@@ -55,7 +57,9 @@ pub struct ChangePlan {
     pub changes: Vec<Change>,
     /// Deletions that were not requested.
     pub unpruned: Vec<Change>,
-    /// True if the scope has objects that the manifest lacks, whether or not they are pruned.
+    /// Removals of what the manifest omits, which are neither made nor a difference.
+    pub kept: Vec<Change>,
+    /// True if something is pruned, or if the scope has objects that the manifest lacks.
     pub has_undeclared: bool,
     /// Changes that cannot be made.
     pub impossible: Vec<Impossible>,
@@ -76,7 +80,7 @@ pub struct Impossible {
 
 /// Returns the plan. Sections that only one side has are skipped.
 pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions<'_>) -> ChangePlan {
-    let mut planner = Planner { plan: ChangePlan::default(), scope: &wanted.scope, options };
+    let mut planner = Planner { plan: ChangePlan::default(), manifest: wanted, options };
     let actual = &cluster.content;
 
     if let (Some(wanted), Some(actual)) = (&wanted.topics, &actual.topics) {
@@ -99,7 +103,7 @@ pub fn plan(wanted: &Manifest, cluster: &ClusterState, options: PlanOptions<'_>)
 
 struct Planner<'a> {
     plan: ChangePlan,
-    scope: &'a Scope,
+    manifest: &'a Manifest,
     options: PlanOptions<'a>,
 }
 
@@ -110,7 +114,7 @@ impl Planner<'_> {
 
     /// Adds a deletion if its object is in the scope.
     fn prune(&mut self, change: Change) {
-        if !self.scope.may_prune(&change.object()) {
+        if !self.manifest.scope.may_prune(&change.object()) {
             return;
         }
         self.plan.has_undeclared = true;
@@ -120,6 +124,16 @@ impl Planner<'_> {
                 self.refuse(change, "its configs are unknown", "exclude it under scope.except");
             }
             _ => self.plan.changes.push(change),
+        }
+    }
+
+    /// Adds the removal of a value that the manifest omits.
+    fn omit(&mut self, change: Change, may_prune: bool) {
+        if self.options.prune && may_prune && self.manifest.scope.manages(&change.object()) {
+            self.plan.has_undeclared = true;
+            self.plan.changes.push(change);
+        } else {
+            self.plan.kept.push(change);
         }
     }
 
@@ -160,7 +174,7 @@ impl Planner<'_> {
     fn note_spared<'n>(&mut self, undeclared: impl Iterator<Item = &'n String>) {
         let is_spared = |name: &&String| {
             let topic = Object::Topic((*name).clone());
-            self.scope.manages(&topic) && self.scope.spares(&topic)
+            self.manifest.scope.manages(&topic) && self.manifest.scope.spares(&topic)
         };
         let names = first_few(undeclared.filter(is_spared), SPARED_SHOWN);
         if !names.is_empty() {
@@ -196,28 +210,34 @@ impl Planner<'_> {
 
     fn configs(&mut self, name: &str, wanted: &Topic, actual: &Topic) {
         let (Some(wanted), Some(actual)) = (&wanted.configs, &actual.configs) else { return };
-        // A throttle belongs to a reassignment that may still run.
-        let keys: BTreeSet<&String> =
-            wanted.keys().chain(actual.keys().filter(|key| !is_throttle(key))).collect();
-        for key in keys {
-            let before = actual.get(key).cloned();
-            let after = wanted.get(key).cloned();
-            let is_unchanged =
-                matches!((&before, &after), (Some(before), Some(after)) if is_same_value(before, after));
-            if !is_unchanged {
-                self.plan.changes.push(Change::SetConfig {
-                    topic: name.to_owned(),
-                    key: key.clone(),
-                    before,
-                    after,
-                });
+        let change = |key: &String| Change::SetConfig {
+            topic: name.to_owned(),
+            key: key.clone(),
+            before: actual.get(key).cloned(),
+            after: wanted.get(key).cloned(),
+        };
+
+        for key in wanted.keys().chain(actual.keys()).collect::<BTreeSet<_>>() {
+            match (actual.get(key), wanted.get(key)) {
+                (Some(before), Some(after)) if is_same_value(before, after) => {}
+                (_, Some(_)) => self.plan.changes.push(change(key)),
+                // A throttle belongs to a reassignment that may still run.
+                (_, None) if is_throttle(key) => {}
+                (_, None) => self.omit(change(key), !self.manifest.topics_with_only_defaults.contains(name)),
             }
         }
     }
 
     fn acls(&mut self, wanted: &BTreeSet<Acl>, actual: &BTreeSet<Acl>) {
         self.plan.changes.extend(wanted.difference(actual).cloned().map(Change::AddAcl));
-        actual.difference(wanted).for_each(|acl| self.prune(Change::RemoveAcl(acl.clone())));
+        for acl in actual.difference(wanted) {
+            let change = Change::RemoveAcl(acl.clone());
+            if self.options.prune || !is_ineffective_grant(acl) {
+                self.prune(change);
+            } else if self.manifest.scope.may_prune(&change.object()) {
+                self.plan.kept.push(change);
+            }
+        }
     }
 
     fn quotas(
@@ -235,6 +255,8 @@ impl Planner<'_> {
                 let change = Change::SetQuota { entity: entity.clone(), key: key.clone(), before, after };
                 if wanted.is_none() {
                     self.prune(change);
+                } else if after.is_none() {
+                    self.omit(change, true);
                 } else if before != after {
                     self.plan.changes.push(change);
                 }
@@ -263,7 +285,7 @@ impl Planner<'_> {
     /// remains valid. Without it, only the credentials that are missing or have other iterations change.
     fn credentials(&mut self, name: &str, wanted: &User, actual: &User) {
         let is_given = self.options.given_passwords.iter().any(|user| user == name);
-        let is_pruned = self.options.prune && self.scope.may_prune(&Object::User(name.to_owned()));
+        let is_pruned = self.options.prune && self.manifest.scope.may_prune(&Object::User(name.to_owned()));
         let mut credentials = wanted.credentials.clone();
         if !is_pruned {
             for mechanism in actual.credentials.keys() {

@@ -9,7 +9,7 @@ use super::*;
 use crate::manifest::write::to_yaml;
 use crate::manifest::{Source, read};
 
-const PRUNE: PlanOptions<'_> = PlanOptions { prune: true, given_passwords: &[] };
+const PRUNE: PlanOptions<'_> = PlanOptions { prune: true, finds_kept: true, given_passwords: &[] };
 
 fn manifest(text: &str) -> Manifest {
     read(vec![Source::new("c", text)]).unwrap_or_else(|errors| panic!("{}\n{text}", errors[0])).manifest
@@ -84,7 +84,13 @@ fn configs_are_compared_by_value_and_throttles_stay() {
     let actual = cluster(
         "- {name: a, configs: {min.cleanable.dirty.ratio: 0.5, segment.ms: 7, leader.replication.throttled.replicas: '0:1'}}",
     );
-    let wanted = manifest("- {name: a, configs: {min.cleanable.dirty.ratio: 0.50}}");
+    let topics = "topics: [{name: a, configs: {min.cleanable.dirty.ratio: 0.50}}]";
+    let wanted = manifest(&format!("scope: {{topics: a}}\n{topics}"));
+    for (wanted, options) in [(&wanted, PlanOptions::default()), (&manifest(topics), PRUNE)] {
+        let plan = plan(wanted, &actual, options);
+        assert_eq!((plan.changes.len(), plan.kept.len()), (0, 1));
+    }
+
     assert_eq!(
         lines(&plan(&wanted, &actual, PRUNE).changes),
         ["update topic \"a\": segment.ms: 7 -> not set"]
@@ -99,7 +105,7 @@ fn given_password_is_set_for_every_mechanism_that_stays() {
     );
     let given = ["a".to_owned()];
     let changes = |prune, given_passwords| {
-        lines(&plan(&wanted, &actual, PlanOptions { prune, given_passwords }).changes)
+        lines(&plan(&wanted, &actual, PlanOptions { prune, given_passwords, ..PRUNE }).changes)
     };
     let set = |bits| {
         format!(
@@ -259,7 +265,7 @@ fn random_pairs_of_files_converge_and_touch_nothing_outside_their_scope() {
         assert_eq!(manifest(&to_yaml(&state.content, &[])), state.content, "seed {seed}");
         let prefix = *["a", "b", ""].choose(&mut random).unwrap();
         let wanted = manifest(&random_file(prefix, &mut random));
-        let options = PlanOptions { prune: random.random_bool(0.8), given_passwords: &[] };
+        let options = PlanOptions { prune: random.random_bool(0.8), ..PRUNE };
         let planned = plan(&wanted, &state, options);
         if !planned.impossible.is_empty() {
             continue;

@@ -1,7 +1,7 @@
 //! Reads `defaults`, and applies them to the topics of the same document.
 //!
-//! A default acts as if it were written into each topic that lacks the value. So default `configs` make the configs of
-//! all these topics managed.
+//! A default acts as if it were written into each topic that lacks the value, except that it never lets `--prune` remove a
+//! config.
 
 use std::collections::BTreeMap;
 
@@ -10,13 +10,15 @@ use super::field::{Field, Parsed};
 use super::loaded::Collector;
 use super::sections::{configs, partition_count, replication_factor};
 use crate::manifest::model::Topic;
+use crate::manifest::origin::Origin;
 
 /// Values for the topics that do not set their own.
 #[derive(Default)]
 pub(super) struct TopicDefaults {
     partitions: Option<i32>,
     replication_factor: Option<i16>,
-    configs: Option<BTreeMap<String, String>>,
+    /// Values with their positions.
+    configs: Option<BTreeMap<String, (String, Origin)>>,
     /// Size that the configs add to each topic.
     config_bytes: usize,
 }
@@ -32,11 +34,13 @@ impl TopicDefaults {
         defaults.allow_also(&["partitions", "replication_factor", "configs"], |key| key == "replicas")?;
         defaults.refuse_empty_values_except(&["configs"])?;
 
-        let configs = defaults.optional("configs", configs)?;
-        for (key, value) in configs.iter().flatten() {
-            let origin = defaults.origin.key("configs").key(key);
-            collector.loaded.default_configs.insert((key.clone(), value.clone()), origin);
-        }
+        let located = |(key, value): (String, String)| {
+            let origin = defaults.origin.key("configs").key(&key);
+            collector.loaded.default_configs.insert((key.clone(), value.clone()), origin.clone());
+            (key, (value, origin))
+        };
+        let configs =
+            defaults.optional("configs", configs)?.map(|all| all.into_iter().map(located).collect());
         Ok(Self {
             partitions: defaults.optional("partitions", partition_count)?,
             replication_factor: replication_factor(&defaults)?,
@@ -45,10 +49,12 @@ impl TopicDefaults {
         })
     }
 
-    /// Returns a topic with the values that it lacks. An assignment already defines partitions and replicas.
+    /// Returns a topic with the values that it lacks, and notes where its configs come from. An assignment already defines
+    /// partitions and replicas.
     pub(super) fn apply(
         &self,
         collector: &mut Collector,
+        name: &str,
         mut topic: Topic,
         entry: &Field<'_>,
     ) -> Parsed<Topic> {
@@ -57,12 +63,30 @@ impl TopicDefaults {
             topic.replication_factor = topic.replication_factor.or(self.replication_factor);
         }
 
+        for key in topic.configs.iter().flat_map(BTreeMap::keys) {
+            note_fallback(collector, name, key, &entry.origin.key("configs").key(key));
+        }
+
         if let Some(defaults) = &self.configs {
             collector.spend(Limit::DefaultBytes, self.config_bytes, &entry.origin)?;
-            let mut merged = defaults.clone();
-            merged.extend(topic.configs.unwrap_or_default());
-            topic.configs = Some(merged);
+            if topic.configs.is_none() {
+                collector.loaded.manifest.topics_with_only_defaults.insert(name.to_owned());
+            }
+            let configs = topic.configs.get_or_insert_default();
+            for (key, (value, origin)) in defaults {
+                if !configs.contains_key(key) {
+                    configs.insert(key.clone(), value.clone());
+                    note_fallback(collector, name, key, origin);
+                }
+            }
         }
         Ok(topic)
+    }
+}
+
+/// Notes if the config of a topic, which is written at `origin`, has the default of a variable.
+fn note_fallback(collector: &mut Collector, topic: &str, key: &str, origin: &Origin) {
+    if let Some(variable) = collector.fallbacks.get(&origin.path) {
+        collector.loaded.fallbacks.insert((topic.to_owned(), key.to_owned()), variable.clone());
     }
 }

@@ -10,6 +10,7 @@ use kr_text::list::comma_separated;
 
 use super::budget::{Budget, Limit};
 use super::field::{Field, Parsed};
+use super::variables::Fallbacks;
 use crate::manifest::model::{Manifest, Object, Section, Topic, User};
 use crate::manifest::origin::{FileError, Origin};
 use crate::manifest::scope::Scope;
@@ -41,6 +42,8 @@ pub struct Loaded {
     pub certificate_users: BTreeSet<String>,
     /// Position of each key and value in the `configs` of `defaults`.
     pub(crate) default_configs: BTreeMap<(String, String), Origin>,
+    /// Variables whose default is the value of a config, by topic and config.
+    pub(crate) fallbacks: BTreeMap<(String, String), String>,
     /// Values of the label `strimzi.io/cluster`, each with its first position.
     pub(super) strimzi_clusters: BTreeMap<String, Origin>,
 }
@@ -75,6 +78,8 @@ pub(super) struct Collector {
     pub(super) errors: Vec<FileError>,
     /// Scope of the current document.
     pub(super) scope: Scope,
+    /// Fallbacks of the current document.
+    pub(super) fallbacks: Fallbacks,
     /// Sections whose key has no value.
     pub(super) blank_sections: Vec<(Section, Origin)>,
     pub(super) budget: Budget,

@@ -214,12 +214,15 @@ fn read_document(
     variables: &Interpolator,
 ) -> Parsed<()> {
     let format = DocumentFormat::recognize(&Field { value, origin: origin.clone() })?;
-    let mistakes =
-        if format.has_variables() { variables::expand(value, &origin, variables) } else { Vec::new() };
-    // Values that still have their references would only cause further errors.
-    if !mistakes.is_empty() {
-        mistakes.into_iter().for_each(|mistake| collector.note_mistake(Err(mistake)));
-        return Ok(());
+    let expanded =
+        if format.has_variables() { variables::expand(value, &origin, variables) } else { Ok([].into()) };
+    match expanded {
+        Ok(fallbacks) => collector.fallbacks = fallbacks,
+        // Values that still have their references would only cause further errors.
+        Err(mistakes) => {
+            mistakes.into_iter().for_each(|mistake| collector.note_mistake(Err(mistake)));
+            return Ok(());
+        }
     }
 
     let document = &Field { value, origin };

@@ -37,8 +37,9 @@ pub(super) fn topic(collector: &mut Collector, entry: &Field<'_>, defaults: &Top
     };
     let topic = Topic { configs: entry.optional("configs", configs)?, ..topic };
 
-    let topic = defaults.apply(collector, topic, entry)?;
-    collector.add_topic(topic_name(&entry.require("name")?)?, topic, entry)
+    let name = topic_name(&entry.require("name")?)?;
+    let topic = defaults.apply(collector, &name, topic, entry)?;
+    collector.add_topic(name, topic, entry)
 }
 
 /// Reads `replication_factor`, or its alias `replicas`.

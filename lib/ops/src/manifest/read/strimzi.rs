@@ -50,14 +50,14 @@ fn leave_alone(collector: &mut Collector, section: Section, name: &str) {
 pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
     let why_unmanaged = check_resource(collector, resource)?;
     let mut name_in_spec = None;
-    let mut topic = Topic { configs: Some([].into()), ..Topic::default() };
+    let mut topic = Topic::default();
     if let Some(spec) = resource.get("spec") {
         spec.allow(&["topicName", "partitions", "replicas", "config"])?;
         spec.refuse_empty_values_except(&["config"])?;
         name_in_spec = spec.get("topicName");
         topic.partitions = spec.optional("partitions", partition_count)?;
         topic.replication_factor = spec.optional("replicas", replica_count)?;
-        topic.configs = spec.optional("config", configs)?.or(topic.configs);
+        topic.configs = spec.optional("config", configs)?;
     }
 
     let name_field = match name_in_spec {
@@ -175,6 +175,10 @@ fn acls(collector: &mut Collector, rule: &Field<'_>, user: &str) -> Parsed<()> {
             operation,
             permission: rule.optional("type", Field::parse)?.unwrap_or(Permission::Allow),
         };
+        if acl.to_string().contains("${") {
+            let error = rule.error("a Strimzi resource cannot have variables");
+            return Err(error.hint("replace them first, for example with envsubst"));
+        }
         collector.add_acl(acl, rule)?;
     }
     Ok(())

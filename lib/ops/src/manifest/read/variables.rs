@@ -1,7 +1,9 @@
 //! Replaces the variables in a parsed document, so that a value can never add YAML.
 //!
-//! Keys, extension fields and passwords stay as they are written. A saved plan and the journal keep a password's
-//! reference, so no variable may put a secret there.
+//! Extension fields and passwords stay as they are written. A saved plan and the journal keep a password's reference, so
+//! no variable may put a secret there.
+
+use std::collections::BTreeMap;
 
 use kr_kafka::secrets::is_secret_name;
 use kr_text::interpolation::{Interpolated, Interpolator, MissingVariable};
@@ -22,45 +24,65 @@ enum Part {
     SecretConfig,
 }
 
-/// Replaces the variables in all values of a document. Returns the mistakes.
-pub(super) fn expand(document: &mut Value, origin: &Origin, variables: &Interpolator) -> Vec<FileError> {
-    let mut expansion = Expansion { variables, errors: Vec::new() };
-    expansion.value(document, origin, Part::Ordinary);
-    expansion.errors
+/// Variables whose default stands in a value, by the path of that value or of its list.
+pub(super) type Fallbacks = BTreeMap<Vec<Step>, String>;
+
+/// Replaces the variables in all values of a document.
+pub(super) fn expand(
+    document: &mut Value,
+    origin: &Origin,
+    variables: &Interpolator,
+) -> Result<Fallbacks, Vec<FileError>> {
+    let mut expansion =
+        Expansion { variables, origin: origin.clone(), fallbacks: Fallbacks::new(), errors: Vec::new() };
+    expansion.value(document, Part::Ordinary);
+    if expansion.errors.is_empty() { Ok(expansion.fallbacks) } else { Err(expansion.errors) }
 }
 
 struct Expansion<'a> {
     variables: &'a Interpolator,
+    /// Position of the current value.
+    origin: Origin,
+    fallbacks: Fallbacks,
     errors: Vec<FileError>,
 }
 
 impl Expansion<'_> {
-    fn value(&mut self, value: &mut Value, origin: &Origin, part: Part) {
+    fn value(&mut self, value: &mut Value, part: Part) {
         match value {
-            Value::String(text) if text.contains("${") && self.errors.len() < MISTAKES_MAX => {
-                match self.text(text, origin, part) {
-                    Ok(expanded) => *text = expanded,
-                    Err(error) => self.errors.push(error),
-                }
-            }
+            _ if self.errors.len() >= MISTAKES_MAX => {}
+            Value::String(text) if text.contains("${") => match self.text(text, part) {
+                Ok(expanded) => *text = expanded,
+                Err(error) => self.errors.push(error),
+            },
             Value::Array(list) => {
                 for (index, element) in list.iter_mut().enumerate() {
-                    self.value(element, &origin.step(Step::Index(index)), part);
+                    self.inner_value(Step::Index(index), element, part);
                 }
             }
             Value::Object(mapping) => {
                 for (key, field) in mapping.iter_mut().filter(|(key, _)| !is_literal(key)) {
-                    self.value(field, &origin.key(key), part_of(key, part));
+                    if key.contains("${") {
+                        self.errors.push(self.origin.key(key).error("a key cannot have a variable"));
+                    }
+                    self.inner_value(Step::Key(key.clone()), field, part_of(key, part));
                 }
             }
             _ => {}
         }
     }
 
-    fn text(&self, template: &str, origin: &Origin, part: Part) -> Parsed<String> {
-        let Interpolated { text, missing, empty, has_references, .. } =
+    fn inner_value(&mut self, step: Step, value: &mut Value, part: Part) {
+        self.origin.path.push(step);
+        self.value(value, part);
+        self.origin.path.pop();
+    }
+
+    fn text(&mut self, template: &str, part: Part) -> Parsed<String> {
+        let origin = &self.origin;
+        let Interpolated { text, missing, empty, used, defaulted } =
             self.variables.interpolate(template).map_err(|why| origin.error(why))?;
-        if part == Part::SecretConfig && has_references {
+        if part == Part::SecretConfig && !used.is_empty() {
             let error = origin.error("a secret config cannot use variables");
             return Err(error.hint("its value would appear in the output and in saved plans"));
         }
@@ -68,6 +90,11 @@ impl Expansion<'_> {
             return Err(missing_error(&missing, origin));
         }
 
+        if let Some(name) = defaulted.into_iter().next() {
+            let mut path = origin.path.clone();
+            path.pop_if(|step| matches!(step, Step::Index(_)));
+            self.fallbacks.insert(path, name);
+        }
         match empty {
             Some(name) if text.trim().is_empty() => Err(empty_error(&name, origin)),
             Some(name) if part == Part::Scope => {
@@ -94,12 +121,15 @@ fn part_of(key: &str, parent: Part) -> Part {
 
 fn missing_error(missing: &MissingVariable, origin: &Origin) -> FileError {
     match missing {
+        MissingVariable::Malformed => origin
+            .error("the text after ${ is not a variable")
+            .hint("write ${NAME} or ${NAME:-DEFAULT}; for plain text, write $${"),
         MissingVariable::Unset(name) => origin.error(format!("variable {name} is not set")).hint(format!(
             "set it in the environment or with --env-file, or write ${{{name}:-DEFAULT}}; for plain text, write $${{{name}}}"
         )),
         MissingVariable::Empty(name) => empty_error(name, origin),
         MissingVariable::Unresolved { name, position } => origin
-            .error(format!("the value of {name} at {position} refers to a variable that is not set"))
+            .error(format!("the value of {name} at {position} refers to a variable that is not set, or is malformed"))
             .hint("set that variable; to keep a $ as text, put the value in single quotes"),
     }
 }

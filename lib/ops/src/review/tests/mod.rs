@@ -17,10 +17,19 @@ use crate::acl::right::Right;
 use crate::change::{Change, DeletedGroup, FeatureLevel, Intent, NewCredential, Password, Source};
 use crate::finding::{Mistake, Overrides};
 use crate::manifest::{Source as FileSource, read};
+use crate::resource::acl::{self, Acls};
 use crate::topic::usage::TopicUsage;
 
 fn of(state: &State, changes: impl Into<Vec<Change>>) -> Review {
     review(state, &Intent { changes: changes.into(), ..Intent::default() })
+}
+
+fn adding(acls: Vec<Acl>) -> Change {
+    acl::add(&Acls::new(), acls)
+}
+
+fn removing(acls: Vec<Acl>) -> Change {
+    acl::remove(&acls.iter().map(|acl| (acl.clone(), ())).collect(), acls)
 }
 
 fn warnings(review: &Review) -> Vec<&str> {
@@ -109,8 +118,8 @@ fn secured(entries: &str, principal: Option<&str>, has: &[AclOperation]) -> Stat
 fn replaced(state: &State, entries: &str) -> Review {
     let (before, after) = (state.access.acls.as_ref().unwrap(), BTreeSet::from_iter(acls(entries)));
     let changes = vec![
-        Change::AddAcls(after.difference(before).cloned().collect()),
-        Change::RemoveAcls(before.difference(&after).cloned().collect()),
+        adding(after.difference(before).cloned().collect()),
+        removing(before.difference(&after).cloned().collect()),
     ];
     let kept_rights = vec![Right::on_topic(AclOperation::Describe, "t")];
     review(state, &Intent { changes, kept_rights, ..Intent::default() })
@@ -176,20 +185,17 @@ fn first_and_last_acl_of_a_resource_change_the_access_of_everybody() {
         ("{principal: b, allow: read, topic: o}", "{principal: b, allow: read, topic: o, pattern: prefixed}");
     let mut state = open("User:ops", None);
     state.access.acls = Some(acls(literal).into_iter().collect());
-    let added = of(&state, [Change::AddAcls(acls(prefix))]);
+    let added = of(&state, [adding(acls(prefix))]);
     assert_eq!(
         warnings(&added),
         ["this is the first ACL for topic prefix \"o\": all other principals lose access"]
     );
-    let removed = of(&state, [Change::RemoveAcls(acls(literal))]);
+    let removed = of(&state, [removing(acls(literal))]);
     assert_eq!(warnings(&removed), ["topic \"o\" keeps no ACL: everyone gets full access"]);
     assert_eq!(added.risk, Risk::Lossy);
     state.access.allow_everyone = Some(false);
-    assert_eq!(
-        of(&state, [Change::AddAcls(acls("{principal: c, deny: read, topic: o}"))]).risk,
-        Risk::Careful
-    );
-    let closed = of(&state, [Change::AddAcls(acls(prefix))]);
+    assert_eq!(of(&state, [adding(acls("{principal: c, deny: read, topic: o}"))]).risk, Risk::Careful);
+    let closed = of(&state, [adding(acls(prefix))]);
     assert_eq!((closed.risk, warnings(&closed)), (Risk::Routine, vec![]));
 }
 
@@ -200,10 +206,7 @@ fn removed_acls_name_the_access_that_no_other_acl_keeps() {
         "{principal: b, allow: read, topic: or, pattern: prefixed}",
     );
     let state = secured(&format!("{OPS}, {own}, {prefix}"), Some("User:ops"), ALTER);
-    assert_eq!(
-        of(&state, [Change::RemoveAcls(acls(own))]).effects,
-        ["User:b loses write on topic \"orders\""]
-    );
+    assert_eq!(of(&state, [removing(acls(own))]).effects, ["User:b loses write on topic \"orders\""]);
 }
 
 #[test]
@@ -211,7 +214,7 @@ fn removed_denial_names_only_the_access_that_is_gained() {
     let denial = "{principal: eve, deny: all, topic: or, pattern: prefixed}";
     let gained = |others: &str| {
         let state = secured(&format!("{OPS}, {denial}, {others}"), Some("User:ops"), ALTER);
-        warnings(&of(&state, [Change::RemoveAcls(acls(denial))])).join("; ")
+        warnings(&of(&state, [removing(acls(denial))])).join("; ")
     };
 
     assert_eq!(
@@ -233,7 +236,7 @@ fn removed_denial_names_only_the_access_that_is_gained() {
 
 #[test]
 fn right_that_a_later_step_needs_must_not_be_lost() {
-    let first = Change::AddAcls(acls("{principal: b, allow: read, topic: t}"));
+    let first = adding(acls("{principal: b, allow: read, topic: t}"));
     let review = of(&open("User:ops", Some(&[])), [first, deletion("t", 0, 0)]);
     assert!(refusal(&review).unwrap().ends_with("User:ops would lose delete on topic \"t\""));
 }
@@ -335,7 +338,7 @@ fn own_password_may_be_replaced_only_by_name() {
 #[test]
 fn override_covers_only_the_mistakes_that_it_names() {
     let with = |overrides| {
-        let intent = Intent { overrides, ..Change::RemoveAcls(acls(OPS)).into() };
+        let intent = Intent { overrides, ..removing(acls(OPS)).into() };
         review(&secured(OPS, Some("User:ops"), ALTER), &intent)
     };
 
@@ -349,7 +352,7 @@ fn override_covers_only_the_mistakes_that_it_names() {
 
 #[test]
 fn wrong_input_is_accepted_only_from_scripts_of_kafka_and_undos() {
-    let addition = || Intent::from(Change::AddAcls(acls("{principal: b, deny: read, topic: 'pay-*'}")));
+    let addition = || Intent::from(adding(acls("{principal: b, deny: read, topic: 'pay-*'}")));
     let check = |intent| review(&secured(OPS, Some("User:ops"), ALTER), &intent).check();
 
     assert!(check(addition()).unwrap_err().hints[0].contains("begin with \"pay-\""));

@@ -1,10 +1,11 @@
 //! Tests of the prediction for partitions and configs, each with its nearest harmless case.
 
+use std::collections::BTreeMap;
+
 use kr_client::admin::{
-    ClusterNode, ConfigEdit, ConfigEntry, ConfigSource, ConfigTarget, Election, NewTopic, TopicPartition,
-    UpgradeType,
+    ClusterNode, ConfigEdit, ConfigEntry, ConfigSource, ConfigTarget, Election, NewTopic, QuotaEntity,
+    TopicPartition, UpgradeType,
 };
-use kr_client::undo::QuotaBefore;
 use kr_health::Fact;
 use kr_health::nodes::{Setting, Settings};
 use kr_health::partition::ReplicaRow;
@@ -302,13 +303,9 @@ fn expect(state: &State, change: Change, expected: Option<&str>) {
 #[test]
 fn quota_that_stops_clients_has_a_warning() {
     for (rate, expected) in [(10.0, Some("will time out")), (1024.0, None)] {
-        let quota = QuotaBefore {
-            entity: [("user".to_owned(), None)].into(),
-            key: "producer_byte_rate".to_owned(),
-            before: None,
-            after: Some(rate),
-        };
-        expect(&State::default(), Change::SetQuotas(vec![quota]), expected);
+        let key = (QuotaEntity([("user".to_owned(), None)].into()), "producer_byte_rate".to_owned());
+        let edits = crate::edit::edits(&BTreeMap::new(), [(key, Some(rate))]);
+        expect(&State::default(), Change::SetQuotas(edits), expected);
     }
 }
 

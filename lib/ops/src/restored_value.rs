@@ -1,6 +1,6 @@
 //! Value that an undo restores, with its current state.
 
-use crate::send::Target;
+use crate::target::Target;
 
 /// Restored value.
 #[derive(Clone, Debug)]

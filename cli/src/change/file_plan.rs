@@ -1,0 +1,33 @@
+//! Gives the [`FilePlan`] of `kr diff` and `kr apply` what it needs from the command line and the environment.
+
+use kr_ops::apply::FilePlan;
+use kr_ops::manifest::Loaded;
+use kr_ops::manifest::plan::{PlanOptions, Stage};
+use kr_ops::topic::connectors::Workers;
+
+use crate::context::Context;
+use crate::error::CliError;
+use crate::inputs::cluster_files::{passwords, require_complete};
+
+/// Compares the selected cluster with files. Fails if that cluster is in doubt, or if incomplete files would prune.
+pub async fn of_files(
+    loaded: Loaded,
+    options: PlanOptions<'_>,
+    context: &mut Context,
+) -> Result<FilePlan, CliError> {
+    let given_passwords = &passwords::given(&loaded, context)?;
+    let client = context.client_to_change().await?;
+    context.config.check_target(&[])?;
+
+    let plan = FilePlan::of_files(&client, loaded, PlanOptions { given_passwords, ..options }).await;
+    if options.prune && plan.planned.has_undeclared {
+        require_complete(&plan.loaded, context)?;
+    }
+    Ok(plan)
+}
+
+/// Returns the workers whose connectors may use the topics that a plan deletes.
+pub fn workers(plan: &FilePlan, context: &mut Context) -> Workers {
+    let deletes_topics = plan.planned.changes.iter().any(|change| change.stage() == Stage::DeleteTopics);
+    if deletes_topics { context.workers() } else { Workers::NotConfigured }
+}
