@@ -43,7 +43,18 @@ pub(super) async fn check_and_confirm(
 
 /// Checks that a server supports the change, and says if it will not validate it.
 async fn check_dry_run(client: &Client, reviewed: &Reviewed, context: &mut Context) -> Result<(), CliError> {
-    client.check_operations(&reviewed.review().operations).await?;
+    match client.check_operations(&reviewed.review().operations).await.map_err(CliError::from) {
+        // The real run has another context, and so usually another user.
+        Err(denial)
+            if denial.kind == Kind::Denied
+                && context.config.safety.read_only
+                && reviewed.intent().is_from_files() =>
+        {
+            context.note(format!("the real run needs more permissions: {}", denial.message));
+        }
+        checked => checked?,
+    }
+
     if reviewed.intent().changes.iter().any(Change::has_validation) && !client.can_validate().await? {
         let reason = if context.config.safety.read_only {
             "the context is read-only"

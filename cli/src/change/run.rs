@@ -160,8 +160,12 @@ impl ChangeRun {
         let reviewed = Reviewed::of(&state, intent);
         reviewed.check().map_err(|mut refusal| {
             // `kr dev` has no `--unsafe`.
-            refusal.hints.pop();
-            refusal.hint("if this is intended, apply the files with `kr apply FILE --unsafe`")
+            refusal
+                .hints
+                .last_mut()
+                .into_iter()
+                .for_each(|hint| *hint += " to kr apply, with the same files");
+            refusal
         })?;
 
         let run = Self { reviewed, args: ChangeArgs::default() };

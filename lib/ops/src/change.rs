@@ -28,6 +28,7 @@ use crate::reassign::execution::ExecutionOptions;
 use crate::reassign::plan::{Move, RequestedReplicas};
 use crate::schema_deletion::DeletedSchemas;
 use crate::topic::usage::TopicUsage;
+use crate::used_defaults::UsedDefaults;
 
 /// Changes that a user wants to make.
 #[derive(Debug, Default)]
@@ -58,15 +59,15 @@ pub struct Intent {
     pub undoes: Option<String>,
     /// Reason why the journal cannot be written.
     pub journal_failure: Option<String>,
-    /// Variables whose default is the new value of a config, by topic and config.
-    pub fallbacks: BTreeMap<(String, String), String>,
+    /// Defaults of variables that apply in the files.
+    pub fallbacks: UsedDefaults,
     /// Topics that are known to have got no record since the change that is undone.
     pub unwritten_topics: BTreeSet<String>,
 }
 
 impl Intent {
     /// Returns true if the changes come from cluster files, so that all that they remove is pruned.
-    pub(crate) fn is_from_files(&self) -> bool {
+    pub fn is_from_files(&self) -> bool {
         self.source == Source::Computed && self.undoes.is_none()
     }
 }

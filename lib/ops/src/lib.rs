@@ -53,3 +53,4 @@ pub mod topic;
 pub mod topic_creation;
 mod topic_query;
 pub mod undo;
+mod used_defaults;

@@ -30,20 +30,24 @@ pub fn is_typo(word: &str, known: &str) -> bool {
         || strsim::damerau_levenshtein(&word, known) <= 1 && !is_other_word
 }
 
-/// Returns true if a name differs from another one only in case, in separators or in one letter. Numbers and short words
-/// tell variants apart, as in `billing-v2` and `billing-eu`, so a difference in these is no slip.
+/// Returns true if a name differs from another one only in case, in separators or by one typing error. Another number or
+/// short word tells variants apart, as in `billing-v2` and `billing-eu`, and is no slip.
 pub fn resembles(name: &str, other: &str) -> bool {
     const VARIANT_LENGTH_MAX: usize = 3;
-    let letters = |text: &str| text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), "");
-    let variant = |text: &str| {
-        let short = text.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() <= VARIANT_LENGTH_MAX);
-        short.chain(text.matches(char::is_numeric)).collect::<String>().to_lowercase()
+    let lower = [name, other].map(str::to_lowercase);
+    let [words, other_words] = lower.each_ref().map(|text| {
+        Vec::from_iter(text.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()))
+    });
+    let is_other_word = |(one, other): (&&str, &&str)| {
+        one.len() <= VARIANT_LENGTH_MAX && strsim::hamming(one, other) == Ok(1)
     };
+    let is_variant = name.matches(char::is_numeric).ne(other.matches(char::is_numeric))
+        || words.len() != other_words.len()
+        || words.iter().zip(&other_words).any(is_other_word);
 
-    match distance(&letters(name), &letters(other)) {
+    match distance(&words.concat(), &other_words.concat()) {
         0 => name != other,
-        1 => variant(name) == variant(other),
-        _ => false,
+        errors => errors == 1 && !is_variant,
     }
 }
 
@@ -56,7 +60,11 @@ mod tests {
         for name in ["biling-v1", "bililng-v1", "Billing-v1", "billing_v1", "billingv1", "billing-v1 "] {
             assert!(resembles(name, "billing-v1"), "{name}");
         }
+        for (name, other) in [("orders-aip", "orders-api"), ("shop-ap", "shop-app"), ("MIN_IRS", "MIN_ISR")] {
+            assert!(resembles(name, other), "{name}");
+        }
         for (name, other) in [
+            ("billing-a", "billing"),
             ("billing-v2", "billing-v1"),
             ("billing2", "billing"),
             ("billing-eu", "billing-es"),

@@ -163,7 +163,9 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     let reviewed =
         ChangeRun::review(context, intent, ChangeArgs { dry_run: args.is_dry_run(), ..args.change }).await?;
     // A missing right should stop the plan before its first step.
-    client.check_operations(&reviewed.verdict().operations).await?;
+    if !args.is_dry_run() {
+        client.check_operations(&reviewed.verdict().operations).await?;
+    }
 
     let exit = carry_out(args, &planned, &reviewed, context).await?;
     if let Some(path) = &args.plan_out {
@@ -230,7 +232,8 @@ async fn steps(
 
 /// Resolves the passwords that need neither a program nor a question, and returns the failures of those that are missing.
 ///
-/// A dry run does without the passwords of users that have no other change, because a review often has no access to secrets.
+/// A review often has no access to secrets. So a dry run does without the passwords of users that have no other change, and
+/// without any in a read-only context.
 fn passive_passwords(
     planned: &Planned,
     is_dry_run: bool,
@@ -245,7 +248,9 @@ fn passive_passwords(
     {
         match passwords::resolve(source, user, context) {
             Ok(password) => drop(resolved.insert(user.clone(), password)),
-            Err(error) if is_dry_run && !changing.contains(user.as_str()) => {
+            Err(error)
+                if is_dry_run && (context.config.safety.read_only || !changing.contains(user.as_str())) =>
+            {
                 context.note(format!("{}; the real run needs it", error.message));
             }
             Err(error) => {

@@ -30,6 +30,9 @@ pub fn write(path: &Path, plan: &SavedPlan, context: &mut Context) -> Result<(),
         CliError::failed(format!("cannot write the plan {}", path.display())).caused_by(error)
     })?;
     let option = shell::option("--plan", &path.to_string_lossy());
-    context.status(format!("saved the plan; apply it with `kr apply {option}`"));
+    context.status(match context.config.safety.read_only {
+        true => format!("saved the plan; apply it with {option} in a context that is not read-only"),
+        false => format!("saved the plan; apply it with `kr apply {option}`"),
+    });
     Ok(())
 }

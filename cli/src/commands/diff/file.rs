@@ -70,7 +70,8 @@ pub(super) async fn compare(
 
     let errors = plan.errors();
     let has_errors = !errors.is_empty() || summary.remarks.iter().any(|remark| remark.level == Level::Error);
-    let can_apply = report.failures.is_empty() && !plan.planned.changes.is_empty() && !has_errors;
+    let is_refused = has_errors || context.config.safety.read_only;
+    let can_apply = report.failures.is_empty() && !plan.planned.changes.is_empty() && !is_refused;
     summary.next = can_apply.then(|| apply_line(paths, args)).flatten();
     Ok(Comparison { report, summary, errors })
 }

@@ -54,8 +54,9 @@ pub enum GroupCommand {
     Peek(peek::PeekArgs),
     /// Reset the committed offsets of consumer groups
     ///
-    /// Use it to read records again or to skip them. The group must exist and have no members, so stop its
-    /// consumers first. Preview the new offsets with --dry-run, or save the old ones with `kr offset export`.
+    /// Use it to read records again or to skip them. The group must have no members, so stop its consumers first.
+    /// A new group is created, unless its name looks like a typo.
+    /// Preview the new offsets with --dry-run, or save the old ones with `kr offset export`.
     /// `kr undo` reverts a reset, except for share groups. With --all-groups, --prefix or --regex, a group gets
     /// offsets only in topics that it reads. If one offset of a group cannot be set, none is. If a part of a
     /// reset to +N or -N is invalid, no group is changed.

@@ -188,6 +188,7 @@ fn step(change: &Change, intent: &Intent, state: &mut State, review: &mut Review
         Change::DeleteTopics(topics) => {
             if intent.is_from_files() {
                 review.report(unstated::pruned_topics(topics, state.now));
+                review.report(unstated::selected_by_default(topics, intent));
             }
             topics::delete(topics, state, review)
         }

@@ -465,8 +465,16 @@ async fn expiring_records(
     }
     let first_after_cutoff = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
 
+    // After compaction, the first record can be far behind the start of the log.
+    let policy = |name: &str| state.facts.topic_configs.get(name)?.get("cleanup.policy");
+    let is_compacted = |name: &str| policy(name).is_some_and(|policy| policy.value.contains("compact"));
+    let compacted = wanted.into_iter().filter(|(name, _)| is_compacted(&name.topic));
+    let wanted = Vec::from_iter(compacted.map(|(name, _)| (name, OffsetSpec::Timestamp(0))));
+    let oldest = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
+
     let count_expiring = |name: TopicPartition| {
-        let start = *ends.starts.get(&name)?;
+        let start = oldest.get(&name).and_then(|found| found.as_ref().ok()?.offset);
+        let start = start.or(ends.starts.get(&name).copied())?;
         let found = first_after_cutoff.get(&name)?.as_ref().ok()?;
         // Without a record after the cutoff, all records up to the end expire.
         let first_kept = found.offset.or(ends.ends.get(&name).copied())?;

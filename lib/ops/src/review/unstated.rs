@@ -24,7 +24,7 @@ const WRITTEN_WITHIN_MS: i64 = 25 * 3_600_000;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause<'a> {
     Pruned,
-    /// The default of this variable.
+    /// The default of a variable, as an assignment.
     Fallback(&'a str),
     Undo,
     UnknownDefault,
@@ -36,11 +36,13 @@ impl<'a> Cause<'a> {
         let name = change.target.resource().1;
         if intent.undoes.is_some() {
             // Without new records, the old ones expire as they would have without the undone change.
-            let is_as_before = reach == Reach::Later && intent.unwritten_topics.contains(&name);
+            let is_as_before = change.key == "retention.ms"
+                && reach == Reach::Later
+                && intent.unwritten_topics.contains(&name);
             return (reach != Reach::Nothing && !is_as_before).then_some(Self::Undo);
         }
 
-        if let Some(variable) = intent.fallbacks.get(&(name, change.key.clone())) {
+        if let Some(variable) = intent.fallbacks.of_configs.get(&(name, change.key.clone())) {
             Some(Self::Fallback(variable))
         } else if intent.is_from_files() && change.own_after.is_none() {
             Some(Self::Pruned)
@@ -81,9 +83,7 @@ fn config_mistake(cause: Cause<'_>, changes: &[&KeyChange]) -> Finding {
     let run = format!("to accept that, first run `kr {command} {}`", word(&format!("{key}={value}")));
     let (reason, hint) = match cause {
         Cause::Pruned => ("the files omit it".to_owned(), format!("list {key} in the files; {run}")),
-        Cause::Fallback(name) => {
-            (format!("{name} is not set"), format!("to accept that, set {name}={value}"))
-        }
+        Cause::Fallback(assignment) => fallback(assignment),
         Cause::Undo => ("the undo restores it".to_owned(), run),
         Cause::UnknownDefault => ("its default cannot be read".to_owned(), run),
     };
@@ -105,6 +105,23 @@ pub(super) fn pruned_topics(topics: &[(Topic, TopicUsage)], now: Timestamp) -> O
     let hint =
         format!("list such topics in the files; to delete them, first run `kr topic delete {operands}`");
     Some(mistake(format!("--prune would delete topics that are still in use: {losers}")).hint(hint))
+}
+
+/// Returns a mistake if the default of a variable may have selected topics to prune that have records.
+pub(super) fn selected_by_default(topics: &[(Topic, TopicUsage)], intent: &Intent) -> Option<Finding> {
+    let (reason, hint) = fallback(intent.fallbacks.of_selection.as_ref()?);
+    let losers = topics.iter().filter(|(_, usage)| usage.records != Some(0));
+    let losers = enumeration(losers.map(|(topic, _)| &topic.name));
+    (!losers.is_empty())
+        .then(|| mistake(format!("{losers} would lose records through --prune, because {reason}")).hint(hint))
+}
+
+/// Returns the reason and the hint for the default of a variable.
+fn fallback(assignment: &str) -> (String, String) {
+    (
+        format!("a variable is not set, so that {assignment} applies"),
+        format!("to accept that, set {assignment}"),
+    )
 }
 
 fn sign_of_use(usage: &TopicUsage, now: Timestamp) -> Option<String> {

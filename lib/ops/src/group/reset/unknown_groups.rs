@@ -11,7 +11,7 @@ use super::request::ResetRequest;
 use crate::finding::{Correction, Finding, Mistake};
 use crate::group::changeable::ChangeableGroup;
 
-/// Returns a mistake for each group that does not exist, and whose name resembles that of an existing one.
+/// Returns a mistake for each group that does not exist, and whose name resembles an existing one, a pattern or a list.
 pub async fn find(
     client: &Client,
     groups: &BTreeMap<String, ChangeableGroup>,
@@ -26,10 +26,13 @@ pub async fn find(
     // A new group takes nothing from the others, so it is created even if they cannot be listed.
     let known = client.visible_groups().await.map(|(groups, _)| groups).unwrap_or_default();
     let mistake = |name: &String| {
-        let meant = known.iter().find(|group| resembles(name, &group.id))?;
         let mistake = Finding::mistake(Mistake::UnknownGroup, format!("group \"{name}\" does not exist"));
-        let hint = format!("to create a group, use `kr {}`", creating_command(name, request));
-        Some(mistake.corrected(Correction::new(name, &meant.id)).hint(hint))
+        let mistake = match known.iter().find(|group| resembles(name, &group.id)) {
+            Some(meant) => mistake.corrected(Correction::new(name, &meant.id)),
+            None if name.contains(['*', ',']) => mistake.hint("separate groups with spaces, or add --regex"),
+            None => return None,
+        };
+        Some(mistake.hint(format!("to create a group, use `kr {}`", creating_command(name, request))))
     };
     unknown.into_iter().filter_map(mistake).collect()
 }

@@ -15,6 +15,7 @@ use crate::manifest::model::{Manifest, Object, Section, Topic, User};
 use crate::manifest::origin::{FileError, Origin};
 use crate::manifest::scope::Scope;
 use crate::topic::internal::application_of;
+use crate::used_defaults::UsedDefaults;
 
 /// Maximum number of duplicates that name the line of their first declaration, which takes a pass over its file.
 const LOCATED_DUPLICATES_MAX: usize = 20;
@@ -42,8 +43,8 @@ pub struct Loaded {
     pub certificate_users: BTreeSet<String>,
     /// Position of each key and value in the `configs` of `defaults`.
     pub(crate) default_configs: BTreeMap<(String, String), Origin>,
-    /// Variables whose default is the value of a config, by topic and config.
-    pub(crate) fallbacks: BTreeMap<(String, String), String>,
+    /// Defaults of variables that apply.
+    pub(crate) fallbacks: UsedDefaults,
     /// Values of the label `strimzi.io/cluster`, each with its first position.
     pub(super) strimzi_clusters: BTreeMap<String, Origin>,
 }

@@ -41,7 +41,7 @@ use self::loaded::Collector;
 pub use self::loaded::Loaded;
 pub use self::sections::parse_assignment;
 use crate::manifest::model::{KIND, Section};
-use crate::manifest::origin::{FileError, Origin, Source};
+use crate::manifest::origin::{FileError, Origin, Source, Step};
 use crate::manifest::write::{FIRST_LINE, LAST_LINE};
 
 /// Keys of a document.
@@ -223,6 +223,12 @@ fn read_document(
             mistakes.into_iter().for_each(|mistake| collector.note_mistake(Err(mistake)));
             return Ok(());
         }
+    }
+
+    let selects = |path: &[Step]| matches!(path, [Step::Key(key), ..] | [.., Step::Key(key)] if key == "scope" || key == "name");
+    let in_selection = collector.fallbacks.iter().find(|(path, _)| selects(path));
+    if let Some((_, assignment)) = in_selection {
+        collector.loaded.fallbacks.of_selection = Some(assignment.clone());
     }
 
     let document = &Field { value, origin };

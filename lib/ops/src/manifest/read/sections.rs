@@ -35,7 +35,9 @@ pub(super) fn topic(collector: &mut Collector, entry: &Field<'_>, defaults: &Top
             ..Topic::default()
         },
     };
-    let topic = Topic { configs: entry.optional("configs", configs)?, ..topic };
+    // The key alone remains if its last config is deleted.
+    let none = entry.value.get("configs").map(|_| BTreeMap::new());
+    let topic = Topic { configs: entry.optional("configs", configs)?.or(none), ..topic };
 
     let name = topic_name(&entry.require("name")?)?;
     let topic = defaults.apply(collector, &name, topic, entry)?;
@@ -283,5 +285,13 @@ pub(super) fn user(collector: &mut Collector, entry: &Field<'_>) -> Parsed<()> {
         None => {}
     }
     let user = User { credentials, password: entry.optional("password", Field::name)? };
+    // The shell of a command replaces its own variables.
+    if user.password.as_ref().is_some_and(|it| it.contains("${") && !it.starts_with("cmd:")) {
+        return Err(entry
+            .origin
+            .key("password")
+            .error("a password cannot have a variable")
+            .hint("write env:NAME"));
+    }
     collector.add_user(entry.require("name")?.name()?, user, entry)
 }

@@ -41,6 +41,15 @@ fn check_resource(collector: &mut Collector, resource: &Field<'_>) -> Parsed<Opt
     })
 }
 
+fn refuse_variables(name: &str, at: &Field<'_>) -> Parsed<()> {
+    if name.contains("${") {
+        return Err(at
+            .error("a Strimzi resource cannot have variables")
+            .hint("replace them first, for example with envsubst"));
+    }
+    Ok(())
+}
+
 /// Protects objects from pruning.
 fn leave_alone(collector: &mut Collector, section: Section, name: &str) {
     collector.loaded.manifest.scope.unmanaged.entry(section).or_default().push(Selector::of(section, name));
@@ -94,6 +103,7 @@ pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<(
 pub(super) fn user(collector: &mut Collector, resource: &Field<'_>) -> Parsed<()> {
     let why_unmanaged = check_resource(collector, resource)?;
     let mut name = resource.require("metadata")?.require("name")?.name()?;
+    refuse_variables(&name, resource)?;
     if let Some(reason) = why_unmanaged {
         // The resource owns both names, because its authentication may have changed.
         for name in [format!("CN={name}"), name.clone()] {
@@ -175,10 +185,7 @@ fn acls(collector: &mut Collector, rule: &Field<'_>, user: &str) -> Parsed<()> {
             operation,
             permission: rule.optional("type", Field::parse)?.unwrap_or(Permission::Allow),
         };
-        if acl.to_string().contains("${") {
-            let error = rule.error("a Strimzi resource cannot have variables");
-            return Err(error.hint("replace them first, for example with envsubst"));
-        }
+        refuse_variables(&acl.to_string(), rule)?;
         collector.add_acl(acl, rule)?;
     }
     Ok(())

@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use kr_kafka::secrets::is_secret_name;
 use kr_text::interpolation::{Interpolated, Interpolator, MissingVariable};
+use kr_text::shell::word;
 use serde_json::Value;
 
 use super::budget::MISTAKES_MAX;
@@ -24,7 +25,7 @@ enum Part {
     SecretConfig,
 }
 
-/// Variables whose default stands in a value, by the path of that value or of its list.
+/// Variables whose default stands in a value, as `NAME=default`, by the path of that value or of its list.
 pub(super) type Fallbacks = BTreeMap<Vec<Step>, String>;
 
 /// Replaces the variables in all values of a document.
@@ -90,10 +91,10 @@ impl Expansion<'_> {
             return Err(missing_error(&missing, origin));
         }
 
-        if let Some(name) = defaulted.into_iter().next() {
+        if let Some(assignment) = defaulted.iter().find_map(|name| assignment(name, template)) {
             let mut path = origin.path.clone();
             path.pop_if(|step| matches!(step, Step::Index(_)));
-            self.fallbacks.insert(path, name);
+            self.fallbacks.insert(path, assignment);
         }
         match empty {
             Some(name) if text.trim().is_empty() => Err(empty_error(&name, origin)),
@@ -104,6 +105,13 @@ impl Expansion<'_> {
             _ => Ok(text),
         }
     }
+}
+
+/// Returns the assignment that states the default of a variable; `None` for an empty default, which nothing can state.
+fn assignment(name: &str, template: &str) -> Option<String> {
+    let default = template.split_once(&format!("${{{name}:-")).and_then(|(_, rest)| rest.split_once('}'));
+    let value = default.map(|(value, _)| value).filter(|value| !value.contains('$')).unwrap_or("VALUE");
+    (!value.is_empty()).then(|| format!("{name}={}", word(value)))
 }
 
 fn is_literal(key: &str) -> bool {
