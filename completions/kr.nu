@@ -2315,7 +2315,7 @@ module completions {
   ]
 
   def "nu-complete kr topic create unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic create output" [] {
@@ -2452,7 +2452,7 @@ module completions {
   ]
 
   def "nu-complete kr topic delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic delete output" [] {
@@ -2497,7 +2497,7 @@ module completions {
   ]
 
   def "nu-complete kr topic add-partitions unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic add-partitions output" [] {
@@ -2545,7 +2545,7 @@ module completions {
   }
 
   def "nu-complete kr topic set-rf unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic set-rf output" [] {
@@ -2650,7 +2650,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic config set output" [] {
@@ -2693,7 +2693,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic config unset output" [] {
@@ -2736,7 +2736,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config append unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic config append output" [] {
@@ -2779,7 +2779,7 @@ module completions {
   ]
 
   def "nu-complete kr topic config subtract unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic config subtract output" [] {
@@ -2856,7 +2856,7 @@ module completions {
   ]
 
   def "nu-complete kr topic trim unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic trim output" [] {
@@ -3038,7 +3038,7 @@ module completions {
   }
 
   def "nu-complete kr topic produce unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr topic produce value_type" [] {
@@ -3423,7 +3423,7 @@ module completions {
   ]
 
   def "nu-complete kr group reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group reset output" [] {
@@ -3474,7 +3474,7 @@ module completions {
   }
 
   def "nu-complete kr group create unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group create output" [] {
@@ -3487,7 +3487,7 @@ module completions {
     --prefix                  # Treat topic names as prefixes
     --to: string              # Position to start at: earliest, latest, OFFSET, TIME, -DURATION
     --type: string@"nu-complete kr group create group_type" # Type of the group that will use the offsets
-    --if-not-exists           # Succeed if the group already exists; leave it unchanged, and warn of another type or missing offsets
+    --if-not-exists           # Succeed if the group already exists; only set its offsets in the topics where it has none
     --dry-run                 # Show what would change, without changing anything
     --yes(-y)                 # Do not ask for confirmation
     --unsafe: string@"nu-complete kr group create unsafe" # Make the change despite this mistake, which its refusal names; without an id, despite all
@@ -3519,7 +3519,7 @@ module completions {
   ]
 
   def "nu-complete kr group clone unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group clone output" [] {
@@ -3563,7 +3563,7 @@ module completions {
   ]
 
   def "nu-complete kr group delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group delete output" [] {
@@ -3630,7 +3630,7 @@ module completions {
   ]
 
   def "nu-complete kr group member remove unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group member remove output" [] {
@@ -3732,7 +3732,7 @@ module completions {
   ]
 
   def "nu-complete kr group internal-topics delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group internal-topics delete output" [] {
@@ -3886,7 +3886,7 @@ module completions {
   ]
 
   def "nu-complete kr group config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group config set output" [] {
@@ -3926,7 +3926,7 @@ module completions {
   ]
 
   def "nu-complete kr group config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr group config unset output" [] {
@@ -4126,7 +4126,7 @@ module completions {
   ]
 
   def "nu-complete kr partition leaders elect unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr partition leaders elect output" [] {
@@ -4273,7 +4273,7 @@ module completions {
   ]
 
   def "nu-complete kr offset reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr offset reset output" [] {
@@ -4359,7 +4359,7 @@ module completions {
   ]
 
   def "nu-complete kr offset import unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr offset import output" [] {
@@ -4404,7 +4404,7 @@ module completions {
   ]
 
   def "nu-complete kr offset delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr offset delete output" [] {
@@ -4639,7 +4639,7 @@ module completions {
   }
 
   def "nu-complete kr schema register unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr schema register output" [] {
@@ -4683,7 +4683,7 @@ module completions {
   ]
 
   def "nu-complete kr schema delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr schema delete output" [] {
@@ -4782,7 +4782,7 @@ module completions {
   }
 
   def "nu-complete kr schema compatibility set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr schema compatibility set output" [] {
@@ -4823,7 +4823,7 @@ module completions {
   ]
 
   def "nu-complete kr schema compatibility unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr schema compatibility unset output" [] {
@@ -4956,7 +4956,7 @@ module completions {
   ]
 
   def "nu-complete kr connect restart unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr connect restart output" [] {
@@ -4998,7 +4998,7 @@ module completions {
   ]
 
   def "nu-complete kr connect apply unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr connect apply output" [] {
@@ -5039,7 +5039,7 @@ module completions {
   ]
 
   def "nu-complete kr connect pause unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr connect pause output" [] {
@@ -5080,7 +5080,7 @@ module completions {
   ]
 
   def "nu-complete kr connect resume unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr connect resume output" [] {
@@ -5121,7 +5121,7 @@ module completions {
   ]
 
   def "nu-complete kr connect stop unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr connect stop output" [] {
@@ -5162,7 +5162,7 @@ module completions {
   ]
 
   def "nu-complete kr connect delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr connect delete output" [] {
@@ -5257,7 +5257,7 @@ module completions {
   ]
 
   def "nu-complete kr connect offset reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr connect offset reset output" [] {
@@ -5354,7 +5354,7 @@ module completions {
   }
 
   def "nu-complete kr produce unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr produce value_type" [] {
@@ -5630,7 +5630,7 @@ module completions {
   ]
 
   def "nu-complete kr resend unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr resend output" [] {
@@ -5686,7 +5686,7 @@ module completions {
   }
 
   def "nu-complete kr copy unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr copy output" [] {
@@ -5888,7 +5888,7 @@ module completions {
   }
 
   def "nu-complete kr perf unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr perf output" [] {
@@ -6450,7 +6450,7 @@ module completions {
   ]
 
   def "nu-complete kr broker demote unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker demote output" [] {
@@ -6551,7 +6551,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker config set output" [] {
@@ -6592,7 +6592,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker config unset output" [] {
@@ -6632,7 +6632,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config append unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker config append output" [] {
@@ -6673,7 +6673,7 @@ module completions {
   ]
 
   def "nu-complete kr broker config subtract unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker config subtract output" [] {
@@ -6805,7 +6805,7 @@ module completions {
   ]
 
   def "nu-complete kr broker logger set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker logger set output" [] {
@@ -6845,7 +6845,7 @@ module completions {
   ]
 
   def "nu-complete kr broker logger reset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker logger reset output" [] {
@@ -6885,7 +6885,7 @@ module completions {
   ]
 
   def "nu-complete kr broker unregister unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr broker unregister output" [] {
@@ -6979,7 +6979,7 @@ module completions {
   ]
 
   def "nu-complete kr controller unregister unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr controller unregister output" [] {
@@ -7072,7 +7072,7 @@ module completions {
   ]
 
   def "nu-complete kr quorum add unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr quorum add output" [] {
@@ -7113,7 +7113,7 @@ module completions {
   ]
 
   def "nu-complete kr quorum remove unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr quorum remove output" [] {
@@ -7508,7 +7508,7 @@ module completions {
   ]
 
   def "nu-complete kr reassign run unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr reassign run output" [] {
@@ -7585,7 +7585,7 @@ module completions {
   ]
 
   def "nu-complete kr reassign cancel unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr reassign cancel output" [] {
@@ -7682,7 +7682,7 @@ module completions {
   ]
 
   def "nu-complete kr throttle clear unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr throttle clear output" [] {
@@ -7820,7 +7820,7 @@ module completions {
   ]
 
   def "nu-complete kr logdir move unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr logdir move output" [] {
@@ -7953,7 +7953,7 @@ module completions {
   ]
 
   def "nu-complete kr txn hung unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr txn hung output" [] {
@@ -7996,7 +7996,7 @@ module completions {
   ]
 
   def "nu-complete kr txn abort unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr txn abort output" [] {
@@ -8036,7 +8036,7 @@ module completions {
   ]
 
   def "nu-complete kr txn terminate unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr txn terminate output" [] {
@@ -8131,7 +8131,7 @@ module completions {
   ]
 
   def "nu-complete kr feature upgrade unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr feature upgrade output" [] {
@@ -8171,7 +8171,7 @@ module completions {
   ]
 
   def "nu-complete kr feature downgrade unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr feature downgrade output" [] {
@@ -8398,7 +8398,7 @@ module completions {
   ]
 
   def "nu-complete kr client-metrics set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr client-metrics set output" [] {
@@ -8440,7 +8440,7 @@ module completions {
   ]
 
   def "nu-complete kr client-metrics delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr client-metrics delete output" [] {
@@ -9361,7 +9361,7 @@ module completions {
   ]
 
   def "nu-complete kr acl add unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr acl add output" [] {
@@ -9419,7 +9419,7 @@ module completions {
   }
 
   def "nu-complete kr acl remove unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr acl remove output" [] {
@@ -9643,7 +9643,7 @@ module completions {
   }
 
   def "nu-complete kr user set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr user set output" [] {
@@ -9690,7 +9690,7 @@ module completions {
   }
 
   def "nu-complete kr user delete unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr user delete output" [] {
@@ -9752,7 +9752,7 @@ module completions {
   ]
 
   def "nu-complete kr token create unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr token create output" [] {
@@ -9827,7 +9827,7 @@ module completions {
   ]
 
   def "nu-complete kr token renew unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr token renew output" [] {
@@ -9868,7 +9868,7 @@ module completions {
   ]
 
   def "nu-complete kr token expire unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr token expire output" [] {
@@ -9970,7 +9970,7 @@ module completions {
   ]
 
   def "nu-complete kr quota set unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr quota set output" [] {
@@ -10015,7 +10015,7 @@ module completions {
   ]
 
   def "nu-complete kr quota unset unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr quota unset output" [] {
@@ -10184,7 +10184,7 @@ module completions {
   }
 
   def "nu-complete kr apply unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr apply output" [] {
@@ -10195,7 +10195,7 @@ module completions {
   export extern "kr apply" [
     --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; may be repeated
     --check                   # Only validate the files, without a cluster; -o json prints the resolved topics
-    --prune                   # Also delete what the files do not list, but only inside the scope that they declare
+    --prune                   # Also delete the objects, configs and quotas that the files omit, but only inside their scope
     --section: string@"nu-complete kr apply sections" # Only these sections, separated by commas [default: all]
     --throttle: string        # Limit replication to this rate per broker, such as 50MiB/s, and wait until it is done
     --plan-out: path          # Save the reviewed plan in this file, and change nothing
@@ -10265,7 +10265,7 @@ module completions {
   ]
 
   def "nu-complete kr undo unsafe" [] {
-    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" ]
+    [ "acl-cannot-match" "principal-as-user" "unknown-config" "unknown-quota" "unlikely-name" "system-topic" "unknown-group" "beyond-log-end" "future-time" "misread-input" "missing-schema" "uncommitted-record" "misplaced-key" "expired-record" "lockout" "broker-lockout" "erases-log" "disk-space" "outdated-plan" "impossible-move" "live-transaction" "live-broker" "lost-majority" "changed-since" "unstated-loss" ]
   }
 
   def "nu-complete kr undo output" [] {
