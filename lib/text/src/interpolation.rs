@@ -102,6 +102,11 @@ impl Interpolator {
         })
     }
 
+    /// Returns true if a variable has a value, even an empty one.
+    pub fn is_set(&self, name: &str) -> bool {
+        self.environment.contains_key(name) || self.from_files.contains_key(name)
+    }
+
     /// Returns true if an env file sets a variable, and the environment does not.
     pub fn is_only_in_files(&self, name: &str) -> bool {
         self.from_files.contains_key(name) && !self.environment.contains_key(name)
@@ -154,8 +159,7 @@ impl Interpolator {
     }
 
     fn missing(&self, name: String) -> MissingVariable {
-        let is_set = self.environment.contains_key(&name) || self.from_files.contains_key(&name);
-        if is_set { MissingVariable::Empty(name) } else { MissingVariable::Unset(name) }
+        if self.is_set(&name) { MissingVariable::Empty(name) } else { MissingVariable::Unset(name) }
     }
 }
 

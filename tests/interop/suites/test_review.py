@@ -85,7 +85,7 @@ class Review(unittest.TestCase):
         self.kr("topic", "create", "spare", "-p", "1")
         plan = self.cluster.home / "saved.json"
         self.kr("apply", self.file("scope: {topics: spare}\ntopics: []"), "--prune", "--plan-out", plan)
-        self.kr("produce", "spare", stdin=b"a\n")
+        self.kr("produce", "spare", "-T", "-3d", stdin=b"a\n")
         self.assertIn("at most 1 record", self.kr("apply", "--plan", plan, "--yes", code=6))
 
     def test_produce_splits_batches_and_saves_what_it_did_not_write(self):

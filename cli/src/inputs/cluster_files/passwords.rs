@@ -81,9 +81,9 @@ pub fn resolve(source: &PasswordSource, user: &str, context: &mut Context) -> Re
             Err(CliError::new(Kind::Config, format!("{subject} is empty")))
         }
         Ok(password) => Ok(Secret::new(password)),
-        Err(error) if source.reference.is_none() => {
-            Err(error.hint("set the variable, or add a reference such as `password: file:PATH` to the user"))
-        }
+        Err(error) if source.reference.is_none() => Err(error.hint(
+            "set the variable, or give the entry under `users` a reference such as `password: file:PATH`",
+        )),
         Err(error) => Err(error),
     }
 }

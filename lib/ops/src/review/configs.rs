@@ -221,8 +221,10 @@ impl ConfigEffect<'_> {
 
         // Topics that inherit the config have no rows.
         let of_brokers = changes.iter().filter(|change| !matches!(change.target, ConfigTarget::Topic(_)));
-        let heirs =
+        let mut heirs =
             BTreeSet::from_iter(of_brokers.flat_map(|change| predict::topics_of(change, &state.facts)));
+        let is_spared = |topic: &Settings| limits::of_topic(changes[0], topic).is_empty();
+        heirs.retain(|name| !state.facts.topic_configs.get(name).is_some_and(is_spared));
         if !heirs.is_empty() {
             text += &format!("; it applies to {}", enumeration(heirs));
         }

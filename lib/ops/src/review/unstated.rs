@@ -42,7 +42,11 @@ impl<'a> Cause<'a> {
             return (reach != Reach::Nothing && !is_as_before).then_some(Self::Undo);
         }
 
-        if let Some(variable) = intent.fallbacks.of_configs.get(&(name, change.key.clone())) {
+        // A cleanup policy deletes records by the limits of retention.
+        let limits =
+            if change.key == "cleanup.policy" { &["retention.ms", "retention.bytes"][..] } else { &[] };
+        let fallback = |key: &&str| intent.fallbacks.of_configs.get(&(name.clone(), (*key).to_owned()));
+        if let Some(variable) = [change.key.as_str()].iter().chain(limits).find_map(fallback) {
             Some(Self::Fallback(variable))
         } else if intent.is_from_files() && change.own_after.is_none() {
             Some(Self::Pruned)
@@ -118,10 +122,8 @@ pub(super) fn selected_by_default(topics: &[(Topic, TopicUsage)], intent: &Inten
 
 /// Returns the reason and the hint for the default of a variable.
 fn fallback(assignment: &str) -> (String, String) {
-    (
-        format!("a variable is not set, so that {assignment} applies"),
-        format!("to accept that, set {assignment}"),
-    )
+    let name = assignment.split('=').next().unwrap_or_default();
+    (format!("{name} is not set"), format!("to accept that, set {assignment}"))
 }
 
 fn sign_of_use(usage: &TopicUsage, now: Timestamp) -> Option<String> {

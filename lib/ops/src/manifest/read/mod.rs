@@ -207,6 +207,11 @@ fn with_yaml_escapes(source: Source) -> Source {
 }
 
 /// Replaces the variables of a document, and reads it into the collector.
+/// Returns true for the path of a topic's name, or of a pattern of topics in the scope.
+fn selects_topics(path: &[Step]) -> bool {
+    matches!(path, [Step::Key(first), .., Step::Key(last)] if matches!((&**first, &**last), ("topics", "name") | ("scope", "topics")))
+}
+
 fn read_document(
     collector: &mut Collector,
     value: &mut Value,
@@ -225,9 +230,7 @@ fn read_document(
         }
     }
 
-    let selects = |path: &[Step]| matches!(path, [Step::Key(key), ..] | [.., Step::Key(key)] if key == "scope" || key == "name");
-    let in_selection = collector.fallbacks.iter().find(|(path, _)| selects(path));
-    if let Some((_, assignment)) = in_selection {
+    if let Some((_, assignment)) = collector.fallbacks.iter().find(|(path, _)| selects_topics(path)) {
         collector.loaded.fallbacks.of_selection = Some(assignment.clone());
     }
 

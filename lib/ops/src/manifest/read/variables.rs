@@ -91,7 +91,8 @@ impl Expansion<'_> {
             return Err(missing_error(&missing, origin));
         }
 
-        if let Some(assignment) = defaulted.iter().find_map(|name| assignment(name, template)) {
+        if let Some(assignment) = defaulted.iter().find_map(|name| assignment(name, template, self.variables))
+        {
             let mut path = origin.path.clone();
             path.pop_if(|step| matches!(step, Step::Index(_)));
             self.fallbacks.insert(path, assignment);
@@ -107,11 +108,11 @@ impl Expansion<'_> {
     }
 }
 
-/// Returns the assignment that states the default of a variable; `None` for an empty default, which nothing can state.
-fn assignment(name: &str, template: &str) -> Option<String> {
+/// Returns the assignment that states the default of a variable; `None` if an empty variable states an empty default.
+fn assignment(name: &str, template: &str, variables: &Interpolator) -> Option<String> {
     let default = template.split_once(&format!("${{{name}:-")).and_then(|(_, rest)| rest.split_once('}'));
     let value = default.map(|(value, _)| value).filter(|value| !value.contains('$')).unwrap_or("VALUE");
-    (!value.is_empty()).then(|| format!("{name}={}", word(value)))
+    (!value.is_empty() || !variables.is_set(name)).then(|| format!("{name}={}", word(value)))
 }
 
 fn is_literal(key: &str) -> bool {
