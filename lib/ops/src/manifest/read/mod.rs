@@ -209,7 +209,14 @@ fn with_yaml_escapes(source: Source) -> Source {
 /// Replaces the variables of a document, and reads it into the collector.
 /// Returns true for the path of a topic's name, or of a pattern of topics in the scope.
 fn selects_topics(path: &[Step]) -> bool {
-    matches!(path, [Step::Key(first), .., Step::Key(last)] if matches!((&**first, &**last), ("topics", "name") | ("scope", "topics")))
+    match path {
+        [Step::Key(first), .., Step::Key(last)] => {
+            matches!((&**first, &**last), ("topics", "name") | ("scope", "topics"))
+        }
+        // The document is a plain list of topics, or a single topic.
+        [Step::Index(_), Step::Key(key)] | [Step::Key(key)] => key == "name",
+        _ => false,
+    }
 }
 
 fn read_document(
