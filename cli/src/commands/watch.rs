@@ -74,7 +74,7 @@ pub struct WatchArgs {
     /// Print every event instead of summarizing similar ones
     #[arg(long)]
     all: bool,
-    /// Stop after this time
+    /// Stop after this time, but not before the past events of --since-start are printed
     #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]
     span: Option<Duration>,
     /// Stop after this many events
@@ -198,6 +198,7 @@ pub async fn run(args: &WatchArgs, context: &mut Context) -> Result<Exit, CliErr
         args,
         topics,
         began,
+        awaits_past: args.since_start,
         waiting: PendingEvents::default(),
         printed: 0,
         last_problem: None,
@@ -232,6 +233,8 @@ struct Watch<'a> {
     /// Selected topics, which may be created later.
     topics: Vec<NamePattern>,
     began: i64,
+    /// True until the past events have arrived, or are known to be unavailable.
+    awaits_past: bool,
     waiting: PendingEvents,
     printed: u64,
     /// Advice of the last failure that was printed.
@@ -256,7 +259,7 @@ impl Watch<'_> {
                     None => return Err(CliError::internal("the poller ended")),
                 },
                 () = wait_until(self.waiting.due) => self.print(context)?,
-                () = wait_until(end) => {
+                () = wait_until(end), if !self.awaits_past => {
                     self.print(context)?;
                     return Ok(Exit::DONE);
                 }
@@ -278,6 +281,7 @@ impl Watch<'_> {
             }
         }
 
+        self.awaits_past &= !ends_past(&update);
         match update {
             ClusterUpdate::Events(events) => {
                 let wanted = |event: &Event| self.wants(event);
@@ -378,6 +382,15 @@ impl Watch<'_> {
             }
         }
         context.io.flush()
+    }
+}
+
+/// Returns true if no past events can follow an update: the state at the end of the log has come, or the log cannot be read.
+fn ends_past(update: &ClusterUpdate) -> bool {
+    match update {
+        ClusterUpdate::Observed(Observation::Topics(topics)) => topics.source == Source::MetadataLog,
+        ClusterUpdate::Failed(failure) => failure.is_total || failure.purpose == Purpose::MetadataLog,
+        _ => false,
     }
 }
 

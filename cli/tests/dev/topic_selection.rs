@@ -64,7 +64,7 @@ const LINES: &[(&str, &str)] = &[
     ("topic set-rf", "{} 3 --dry-run -o json"),
     ("topic trim", "{} --to end --dry-run -o json"),
     ("txn hung", "{--topic} -o json"),
-    ("watch", "{--topic} --since-start --for 1s -o jsonl"),
+    ("watch", "{--topic} --since-start --for 1ms -o jsonl"),
 ];
 
 /// Commands whose output may name no topic, although some are selected.

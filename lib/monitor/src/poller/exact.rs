@@ -84,7 +84,8 @@ impl Poller {
         if self.follows_log {
             self.handover.logged(&events);
         } else {
-            events.retain(|event| self.handover.is_news(event) || epoch(event).is_some());
+            let wants_past = self.needs_log && self.from_log.is_none();
+            events.retain(|event| self.handover.is_news(event, wants_past) || epoch(event).is_some());
         }
         let was_reported =
             |event: &&Event| epoch(event).is_some_and(|epoch| Some(epoch) <= self.reported_controller_epoch);

@@ -42,10 +42,12 @@ impl Handover {
         }
     }
 
-    /// Returns true if an event of the log is neither known from a poll nor too old to be listed after those.
-    pub(super) fn is_news(&self, event: &Event) -> bool {
+    /// Returns true if an event of the log is neither known from a poll nor too old to be listed after those. With
+    /// `wants_past`, none is too old.
+    pub(super) fn is_news(&self, event: &Event, wants_past: bool) -> bool {
+        let time = event.when.latest();
         let known_until = self.polled.get(&subject(event)).unwrap_or(&self.since);
-        self.polled.is_empty() || event.when.latest() > *known_until
+        self.polled.is_empty() || time > *known_until || wants_past && time <= self.since
     }
 }
 
@@ -67,7 +69,7 @@ mod tests {
     #[test]
     fn polled_change_hides_only_the_same_change_in_the_log() {
         let mut handover = Handover::new(Time(10));
-        assert!(handover.is_news(&event(Change::Fence, 1, 5)));
+        assert!(handover.is_news(&event(Change::Fence, 1, 5), false));
         handover.logged(&[event(Change::Fence, 3, 15)]);
         handover.polled(&[event(Change::Fence, 1, 30)]);
         for (logged, is_news) in [
@@ -77,7 +79,16 @@ mod tests {
             (event(Change::Fence, 2, 20), true),
             (event(Change::Shutdown, 1, 20), true),
         ] {
-            assert_eq!(handover.is_news(&logged), is_news, "{logged:?}");
+            assert_eq!(handover.is_news(&logged, false), is_news, "{logged:?}");
         }
+    }
+
+    #[test]
+    fn polled_change_hides_no_past_that_is_wanted() {
+        let mut handover = Handover::new(Time(10));
+        handover.polled(&[event(Change::Fence, 1, 30)]);
+
+        let is_news = |at, wants_past| handover.is_news(&event(Change::Fence, 1, at), wants_past);
+        assert!(is_news(5, true) && !is_news(5, false) && !is_news(20, true));
     }
 }
