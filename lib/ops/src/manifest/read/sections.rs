@@ -35,9 +35,7 @@ pub(super) fn topic(collector: &mut Collector, entry: &Field<'_>, defaults: &Top
             ..Topic::default()
         },
     };
-    // The key alone remains if its last config is deleted.
-    let none = entry.value.get("configs").map(|_| BTreeMap::new());
-    let topic = Topic { configs: entry.optional("configs", configs)?.or(none), ..topic };
+    let topic = Topic { configs: own_configs(entry, "configs")?, ..topic };
 
     let name = topic_name(&entry.require("name")?)?;
     let topic = defaults.apply(collector, &name, topic, entry)?;
@@ -88,6 +86,11 @@ fn assignment(field: &Field<'_>) -> Parsed<Vec<Vec<i32>>> {
         Some(partition) => Err(field.error(format!("partition {partition} has a broker twice"))),
         None => Ok(assignment),
     }
+}
+
+/// Reads the configs of a topic. A key without a value lists none: it remains if its last config is deleted.
+pub(super) fn own_configs(entry: &Field<'_>, key: &str) -> Parsed<Option<BTreeMap<String, String>>> {
+    Ok(entry.optional(key, configs)?.or(entry.value.get(key).map(|_| BTreeMap::new())))
 }
 
 /// Reads configs, whose values may have units or be lists.

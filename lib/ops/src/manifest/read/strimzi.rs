@@ -9,7 +9,7 @@ use kr_kafka::scram::ScramMechanism;
 
 use super::field::{Field, Parsed};
 use super::loaded::Collector;
-use super::sections::{configs, partition_count, pattern_type, quota_value, replica_count, topic_name};
+use super::sections::{own_configs, partition_count, pattern_type, quota_value, replica_count, topic_name};
 use crate::manifest::model::{Section, Topic, User};
 use crate::manifest::scope::Selector;
 
@@ -66,7 +66,7 @@ pub(super) fn topic(collector: &mut Collector, resource: &Field<'_>) -> Parsed<(
         name_in_spec = spec.get("topicName");
         topic.partitions = spec.optional("partitions", partition_count)?;
         topic.replication_factor = spec.optional("replicas", replica_count)?;
-        topic.configs = spec.optional("config", configs)?;
+        topic.configs = own_configs(&spec, "config")?;
     }
 
     let name_field = match name_in_spec {

@@ -78,6 +78,15 @@ users:
 "#;
 
 #[test]
+fn blank_configs_list_none_in_both_formats() {
+    let strimzi =
+        "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaTopic\nmetadata: {name: a}\nspec:\n  config:\n";
+    for text in ["- name: a\n  configs:\n", strimzi] {
+        assert_eq!(manifest(text).topics.unwrap()["a"].configs, Some([].into()), "{text}");
+    }
+}
+
+#[test]
 fn blank_field_is_an_error_and_omitted_field_is_not() {
     let strimzi_topic =
         "apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaTopic\nmetadata: {name: a}\nspec:\n  config:\n  ";
