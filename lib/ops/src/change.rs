@@ -60,7 +60,7 @@ pub struct Intent {
     /// Reason why the journal cannot be written.
     pub journal_failure: Option<String>,
     /// Defaults of variables that apply in the files.
-    pub fallbacks: UsedDefaults,
+    pub used_defaults: UsedDefaults,
     /// Topics that are known to have got no record since the change that is undone.
     pub unwritten_topics: BTreeSet<String>,
 }

@@ -32,6 +32,11 @@ fn yes_confirms_only_the_losses_that_are_written() {
 }
 
 #[test]
+fn records_that_compaction_has_removed_do_not_count_as_a_loss() {
+    play("compaction");
+}
+
+#[test]
 fn files_and_conditions_are_obeyed_or_refused() {
     play("files");
 }

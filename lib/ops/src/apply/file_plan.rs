@@ -101,7 +101,7 @@ impl FilePlan {
             findings: [unlikely_names, self.planned.scope_findings.clone()].concat(),
             kept_rights: intent::rights_to_read(&self.loaded.manifest),
             accepted: self.accepted.clone(),
-            fallbacks: self.loaded.fallbacks.clone(),
+            used_defaults: self.loaded.used_defaults.clone(),
             ..steps
         })
     }

@@ -466,9 +466,10 @@ async fn expiring_records(
     let first_after_cutoff = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
 
     // After compaction, the first record can be far behind the start of the log.
-    let policy = |name: &str| state.facts.topic_configs.get(name)?.get("cleanup.policy");
-    let is_compacted = |name: &str| policy(name).is_some_and(|policy| policy.value.contains("compact"));
-    let compacted = wanted.into_iter().filter(|(name, _)| is_compacted(&name.topic));
+    let only_deletes = |configs| limits::missing_policy("min.compaction.lag.ms", configs).is_some();
+    let compacted = wanted
+        .into_iter()
+        .filter(|(name, _)| !state.facts.topic_configs.get(&*name.topic).is_some_and(only_deletes));
     let wanted = Vec::from_iter(compacted.map(|(name, _)| (name, OffsetSpec::Timestamp(0))));
     let oldest = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
 

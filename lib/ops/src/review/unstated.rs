@@ -16,6 +16,7 @@ use crate::config::key_change::KeyChange;
 use crate::finding::{Finding, Mistake};
 use crate::manifest::config_value::show_value;
 use crate::topic::usage::TopicUsage;
+use crate::used_defaults::UsedDefault;
 
 /// Time for which a topic counts as written after its last record. A daily job must not lose its topic.
 const WRITTEN_WITHIN_MS: i64 = 25 * 3_600_000;
@@ -24,8 +25,7 @@ const WRITTEN_WITHIN_MS: i64 = 25 * 3_600_000;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Cause<'a> {
     Pruned,
-    /// The default of a variable, as an assignment.
-    Fallback(&'a str),
+    Variable(&'a UsedDefault),
     Undo,
     UnknownDefault,
 }
@@ -45,9 +45,9 @@ impl<'a> Cause<'a> {
         // A cleanup policy deletes records by the limits of retention.
         let limits =
             if change.key == "cleanup.policy" { &["retention.ms", "retention.bytes"][..] } else { &[] };
-        let fallback = |key: &&str| intent.fallbacks.of_configs.get(&(name.clone(), (*key).to_owned()));
-        if let Some(variable) = [change.key.as_str()].iter().chain(limits).find_map(fallback) {
-            Some(Self::Fallback(variable))
+        let default_in = |key: &&str| intent.used_defaults.of_configs.get(&(name.clone(), (*key).to_owned()));
+        if let Some(default) = [change.key.as_str()].iter().chain(limits).find_map(default_in) {
+            Some(Self::Variable(default))
         } else if intent.is_from_files() && change.own_after.is_none() {
             Some(Self::Pruned)
         } else {
@@ -87,7 +87,7 @@ fn config_mistake(cause: Cause<'_>, changes: &[&KeyChange]) -> Finding {
     let run = format!("to accept that, first run `kr {command} {}`", word(&format!("{key}={value}")));
     let (reason, hint) = match cause {
         Cause::Pruned => ("the files omit it".to_owned(), format!("list {key} in the files; {run}")),
-        Cause::Fallback(assignment) => fallback(assignment),
+        Cause::Variable(default) => explain(default),
         Cause::Undo => ("the undo restores it".to_owned(), run),
         Cause::UnknownDefault => ("its default cannot be read".to_owned(), run),
     };
@@ -113,7 +113,7 @@ pub(super) fn pruned_topics(topics: &[(Topic, TopicUsage)], now: Timestamp) -> O
 
 /// Returns a mistake if the default of a variable may have selected topics to prune that have records.
 pub(super) fn selected_by_default(topics: &[(Topic, TopicUsage)], intent: &Intent) -> Option<Finding> {
-    let (reason, hint) = fallback(intent.fallbacks.of_selection.as_ref()?);
+    let (reason, hint) = explain(intent.used_defaults.of_selection.as_ref()?);
     let losers = topics.iter().filter(|(_, usage)| usage.records != Some(0));
     let losers = enumeration(losers.map(|(topic, _)| &topic.name));
     (!losers.is_empty())
@@ -121,9 +121,8 @@ pub(super) fn selected_by_default(topics: &[(Topic, TopicUsage)], intent: &Inten
 }
 
 /// Returns the reason and the hint for the default of a variable.
-fn fallback(assignment: &str) -> (String, String) {
-    let name = assignment.split('=').next().unwrap_or_default();
-    (format!("{name} is not set"), format!("to accept that, set {assignment}"))
+fn explain(UsedDefault { variable, value }: &UsedDefault) -> (String, String) {
+    (format!("{variable} is not set"), format!("to accept that, set {variable}={}", word(value)))
 }
 
 fn sign_of_use(usage: &TopicUsage, now: Timestamp) -> Option<String> {

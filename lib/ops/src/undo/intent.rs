@@ -91,13 +91,14 @@ pub async fn of_parts(
     Ok(Intent { findings, unwritten_topics, ..intent(entry, changes) })
 }
 
-/// Returns the topics whose configs are restored, and which have got no record since the change.
+/// Returns the topics whose `retention.ms` is restored, and which have got no record since the change.
 async fn unwritten_topics(
     client: &Client,
     entry: &JournalEntry,
     changes: &[Change],
 ) -> Result<BTreeSet<String>, OpsError> {
-    let of_configs = changes.iter().filter(|change| matches!(change, Change::SetConfigs(..)));
+    let restores_retention = |change: &&Change| matches!(change, Change::SetConfigs(edits, _) if edits.iter().any(|edit| edit.key == "retention.ms"));
+    let of_configs = changes.iter().filter(restores_retention);
     let names = Vec::from_iter(of_configs.flat_map(Change::topics));
     let Some(begun) = entry.begun.at.parse::<Timestamp>().ok().filter(|_| !names.is_empty()) else {
         return Ok(BTreeSet::new());

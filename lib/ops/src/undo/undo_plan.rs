@@ -28,7 +28,7 @@ use crate::topic::measure;
 use crate::{manifest, topic_creation};
 
 /// Undo of a change.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct UndoPlan {
     /// All restored values.
     pub steps: Vec<RestoredValue>,
@@ -58,44 +58,37 @@ pub fn offsets_of(undo: &UndoData) -> OffsetsByGroup<'_> {
 impl UndoPlan {
     /// Reads the current state for a change without parts, or for one part.
     pub async fn read(client: &Client, undo: &UndoData) -> Result<Self, OpsError> {
-        let mut changes = Vec::new();
-        let mut edits = OffsetEdits::new();
-        let mut findings = Vec::new();
-        let mut of_resources = Vec::new();
-        let values;
-        let mut missing = BTreeSet::new();
-        let steps = match undo {
-            UndoData::Configs { resources } => configs(client, resources, &mut changes, &mut missing).await?,
-            UndoData::DeleteTopics { topics, written, writers, .. } => {
-                created(client, topics, &own_records(client, written, writers).await).await?
+        let mut plan = Self::default();
+        match undo {
+            UndoData::Configs { resources } => {
+                plan.steps = configs(client, resources, &mut plan.configs, &mut plan.missing_topics).await?
             }
-            UndoData::CreateTopics { topics } => deleted(client, topics).await?,
-            UndoData::Assignment { partitions, .. } => replicas(client, partitions, &mut missing).await?,
+            UndoData::DeleteTopics { topics, written, writers, .. } => {
+                plan.steps = created(client, topics, &own_records(client, written, writers).await).await?
+            }
+            UndoData::CreateTopics { topics } => plan.steps = deleted(client, topics).await?,
+            UndoData::Assignment { partitions, .. } => {
+                plan.steps = replicas(client, partitions, &mut plan.missing_topics).await?
+            }
             UndoData::GroupOffsets { .. } | UndoData::OffsetsOfGroups { .. } => {
-                offsets::compare(client, &offsets_of(undo), &mut edits, &mut findings).await?
+                plan.steps =
+                    offsets::compare(client, &offsets_of(undo), &mut plan.offsets, &mut plan.findings).await?
             }
             UndoData::Acls { added, removed } => {
-                (of_resources, values) = acl::undo(&acl::read(client).await?, added, removed);
-                values
+                (plan.edits, plan.steps) = acl::undo(&acl::read(client).await?, added, removed)
             }
             UndoData::Quotas { quotas } => {
-                (of_resources, values) = quota::undo(&quota::read(client).await?, quotas);
-                values
+                (plan.edits, plan.steps) = quota::undo(&quota::read(client).await?, quotas)
             }
-            UndoData::DeleteCredentials { credentials } => super::credentials::describe(credentials),
-            UndoData::Irreversible(_) => Vec::new(),
+            UndoData::DeleteCredentials { credentials } => {
+                plan.steps = super::credentials::describe(credentials)
+            }
+            UndoData::Irreversible(_) => {}
             UndoData::Parts { .. } | UndoData::Registry { .. } | UndoData::Connectors { .. } => {
                 return Err(nested_parts());
             }
-        };
-        Ok(Self {
-            steps,
-            configs: changes,
-            edits: of_resources,
-            offsets: edits,
-            findings,
-            missing_topics: missing,
-        })
+        }
+        Ok(plan)
     }
 }
 

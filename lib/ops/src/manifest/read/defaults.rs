@@ -65,7 +65,7 @@ impl TopicDefaults {
 
         let of_name = &entry.origin.key("name");
         for key in topic.configs.iter().flat_map(BTreeMap::keys) {
-            note_fallback(collector, name, key, [&entry.origin.key("configs").key(key), of_name]);
+            note_used_default(collector, name, key, [&entry.origin.key("configs").key(key), of_name]);
         }
 
         if let Some(defaults) = &self.configs {
@@ -77,7 +77,7 @@ impl TopicDefaults {
             for (key, (value, origin)) in defaults {
                 if !configs.contains_key(key) {
                     configs.insert(key.clone(), value.clone());
-                    note_fallback(collector, name, key, [origin, of_name]);
+                    note_used_default(collector, name, key, [origin, of_name]);
                 }
             }
         }
@@ -86,8 +86,12 @@ impl TopicDefaults {
 }
 
 /// Notes if the config of a topic or its name, which are written at `origins`, has the default of a variable.
-fn note_fallback(collector: &mut Collector, topic: &str, key: &str, origins: [&Origin; 2]) {
-    if let Some(variable) = origins.iter().find_map(|origin| collector.fallbacks.get(&origin.path)) {
-        collector.loaded.fallbacks.of_configs.insert((topic.to_owned(), key.to_owned()), variable.clone());
+fn note_used_default(collector: &mut Collector, topic: &str, key: &str, origins: [&Origin; 2]) {
+    if let Some(variable) = origins.iter().find_map(|origin| collector.used_defaults.get(&origin.path)) {
+        collector
+            .loaded
+            .used_defaults
+            .of_configs
+            .insert((topic.to_owned(), key.to_owned()), variable.clone());
     }
 }

@@ -10,7 +10,7 @@ use kr_text::list::comma_separated;
 
 use super::budget::{Budget, Limit};
 use super::field::{Field, Parsed};
-use super::variables::Fallbacks;
+use super::variables::DefaultsByPath;
 use crate::manifest::model::{Manifest, Object, Section, Topic, User};
 use crate::manifest::origin::{FileError, Origin};
 use crate::manifest::scope::Scope;
@@ -44,7 +44,7 @@ pub struct Loaded {
     /// Position of each key and value in the `configs` of `defaults`.
     pub(crate) default_configs: BTreeMap<(String, String), Origin>,
     /// Defaults of variables that apply.
-    pub(crate) fallbacks: UsedDefaults,
+    pub(crate) used_defaults: UsedDefaults,
     /// Values of the label `strimzi.io/cluster`, each with its first position.
     pub(super) strimzi_clusters: BTreeMap<String, Origin>,
 }
@@ -79,8 +79,8 @@ pub(super) struct Collector {
     pub(super) errors: Vec<FileError>,
     /// Scope of the current document.
     pub(super) scope: Scope,
-    /// Fallbacks of the current document.
-    pub(super) fallbacks: Fallbacks,
+    /// Defaults of variables that apply in the current document.
+    pub(super) used_defaults: DefaultsByPath,
     /// Sections whose key has no value.
     pub(super) blank_sections: Vec<(Section, Origin)>,
     pub(super) budget: Budget,

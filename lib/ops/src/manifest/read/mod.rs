@@ -206,7 +206,6 @@ fn with_yaml_escapes(source: Source) -> Source {
     Source::new(source.name.clone(), text + rest)
 }
 
-/// Replaces the variables of a document, and reads it into the collector.
 /// Returns true for the path of a topic's name, or of a pattern of topics in the scope.
 fn selects_topics(path: &[Step]) -> bool {
     match path {
@@ -219,6 +218,7 @@ fn selects_topics(path: &[Step]) -> bool {
     }
 }
 
+/// Replaces the variables of a document, and reads it into the collector.
 fn read_document(
     collector: &mut Collector,
     value: &mut Value,
@@ -229,7 +229,7 @@ fn read_document(
     let expanded =
         if format.has_variables() { variables::expand(value, &origin, variables) } else { Ok([].into()) };
     match expanded {
-        Ok(fallbacks) => collector.fallbacks = fallbacks,
+        Ok(used_defaults) => collector.used_defaults = used_defaults,
         // Values that still have their references would only cause further errors.
         Err(mistakes) => {
             mistakes.into_iter().for_each(|mistake| collector.note_mistake(Err(mistake)));
@@ -237,8 +237,8 @@ fn read_document(
         }
     }
 
-    if let Some((_, assignment)) = collector.fallbacks.iter().find(|(path, _)| selects_topics(path)) {
-        collector.loaded.fallbacks.of_selection = Some(assignment.clone());
+    if let Some((_, default)) = collector.used_defaults.iter().find(|(path, _)| selects_topics(path)) {
+        collector.loaded.used_defaults.of_selection = Some(default.clone());
     }
 
     let document = &Field { value, origin };

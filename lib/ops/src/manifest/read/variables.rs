@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 
 use kr_kafka::secrets::is_secret_name;
 use kr_text::interpolation::{Interpolated, Interpolator, MissingVariable};
-use kr_text::shell::word;
 use serde_json::Value;
 
 use super::budget::MISTAKES_MAX;
 use super::field::{Parsed, VALUE_IS_MISSING, is_extension};
 use crate::manifest::model::PASSWORD_KEY;
 use crate::manifest::origin::{FileError, Origin, Step};
+use crate::used_defaults::UsedDefault;
 
 /// Part of a document, by the variables that it allows.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -25,26 +25,30 @@ enum Part {
     SecretConfig,
 }
 
-/// Variables whose default stands in a value, as `NAME=default`, by the path of that value or of its list.
-pub(super) type Fallbacks = BTreeMap<Vec<Step>, String>;
+/// Defaults that stand in values, by the path of that value or of its list.
+pub(super) type DefaultsByPath = BTreeMap<Vec<Step>, UsedDefault>;
 
 /// Replaces the variables in all values of a document.
 pub(super) fn expand(
     document: &mut Value,
     origin: &Origin,
     variables: &Interpolator,
-) -> Result<Fallbacks, Vec<FileError>> {
-    let mut expansion =
-        Expansion { variables, origin: origin.clone(), fallbacks: Fallbacks::new(), errors: Vec::new() };
+) -> Result<DefaultsByPath, Vec<FileError>> {
+    let mut expansion = Expansion {
+        variables,
+        origin: origin.clone(),
+        used_defaults: DefaultsByPath::new(),
+        errors: Vec::new(),
+    };
     expansion.value(document, Part::Ordinary);
-    if expansion.errors.is_empty() { Ok(expansion.fallbacks) } else { Err(expansion.errors) }
+    if expansion.errors.is_empty() { Ok(expansion.used_defaults) } else { Err(expansion.errors) }
 }
 
 struct Expansion<'a> {
     variables: &'a Interpolator,
     /// Position of the current value.
     origin: Origin,
-    fallbacks: Fallbacks,
+    used_defaults: DefaultsByPath,
     errors: Vec<FileError>,
 }
 
@@ -91,11 +95,11 @@ impl Expansion<'_> {
             return Err(missing_error(&missing, origin));
         }
 
-        if let Some(assignment) = defaulted.iter().find_map(|name| assignment(name, template, self.variables))
+        if let Some(default) = defaulted.iter().find_map(|name| used_default(name, template, self.variables))
         {
             let mut path = origin.path.clone();
             path.pop_if(|step| matches!(step, Step::Index(_)));
-            self.fallbacks.insert(path, assignment);
+            self.used_defaults.insert(path, default);
         }
         match empty {
             Some(name) if text.trim().is_empty() => Err(empty_error(&name, origin)),
@@ -108,11 +112,12 @@ impl Expansion<'_> {
     }
 }
 
-/// Returns the assignment that states the default of a variable; `None` if an empty variable states an empty default.
-fn assignment(name: &str, template: &str, variables: &Interpolator) -> Option<String> {
+/// Returns the default of a variable; `None` if an empty variable states an empty default.
+fn used_default(name: &str, template: &str, variables: &Interpolator) -> Option<UsedDefault> {
     let default = template.split_once(&format!("${{{name}:-")).and_then(|(_, rest)| rest.split_once('}'));
     let value = default.map(|(value, _)| value).filter(|value| !value.contains('$')).unwrap_or("VALUE");
-    (!value.is_empty() || !variables.is_set(name)).then(|| format!("{name}={}", word(value)))
+    (!value.is_empty() || !variables.is_set(name))
+        .then(|| UsedDefault { variable: name.into(), value: value.into() })
 }
 
 fn is_literal(key: &str) -> bool {
