@@ -15,6 +15,7 @@ use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
 use crate::nesting;
+use crate::yaml::literal;
 
 /// Maximum number of keys and values in a text, of which each needs up to 250 bytes in YAML and 60 in JSON.
 const YAML_MAX_VALUES: usize = 1_500_000;
@@ -77,12 +78,34 @@ pub fn yaml<T: DeserializeOwned>(text: &str) -> Result<Vec<T>, YamlError> {
 /// Parses all documents of a YAML text that are not empty. Scalars are strings as written, so that the password `1.10`
 /// does not become a number.
 pub fn yaml_values(text: &str) -> Result<Vec<Value>, YamlError> {
-    Outline::of_yaml(text, &[])?.values(text)
+    check_yaml_size(text)?;
+    literal::documents(text, YAML_MAX_VALUES).map_or_else(|| Outline::of_yaml(text, &[])?.values(text), Ok)
 }
 
 /// Checks the syntax, the keys and the size of a YAML text that may have these tags.
 pub(crate) fn check_yaml(text: &str, tags: &'static [&'static str]) -> Result<(), YamlError> {
     Outline::of_yaml(text, tags).map(drop)
+}
+
+/// Checks the limits that protect the parser.
+fn check_yaml_size(text: &str) -> Result<(), YamlError> {
+    if text.len() > YAML_MAX_BYTES {
+        return Err(YamlError::custom(format!("YAML is limited to {} MiB", YAML_MAX_BYTES >> 20)));
+    }
+    if nesting::depth(text, "[{", "]}") > YAML_MAX_BRACKETS {
+        return Err(YamlError::custom("the brackets are nested too deeply"));
+    }
+    let is_indicator = |pair: &&[u8]| match pair[0] {
+        b',' | b'[' | b'{' | b'?' => true,
+        b'-' | b':' => !pair[1].is_ascii_graphic(),
+        _ => false,
+    };
+    if text.as_bytes().windows(2).filter(is_indicator).nth(YAML_MAX_INDICATORS).is_some() {
+        return Err(YamlError::custom(format!(
+            "YAML is limited to {YAML_MAX_INDICATORS} keys and list items"
+        )));
+    }
+    Ok(())
 }
 
 /// Kind of a value.
@@ -120,22 +143,7 @@ impl Outline {
     }
 
     fn of_yaml(text: &str, known_tags: &'static [&'static str]) -> Result<Self, YamlError> {
-        if text.len() > YAML_MAX_BYTES {
-            return Err(YamlError::custom(format!("YAML is limited to {} MiB", YAML_MAX_BYTES >> 20)));
-        }
-        if nesting::depth(text, "[{", "]}") > YAML_MAX_BRACKETS {
-            return Err(YamlError::custom("the brackets are nested too deeply"));
-        }
-        let is_indicator = |pair: &&[u8]| match pair[0] {
-            b',' | b'[' | b'{' | b'?' => true,
-            b'-' | b':' => !pair[1].is_ascii_graphic(),
-            _ => false,
-        };
-        if text.as_bytes().windows(2).filter(is_indicator).nth(YAML_MAX_INDICATORS).is_some() {
-            return Err(YamlError::custom(format!(
-                "YAML is limited to {YAML_MAX_INDICATORS} keys and list items"
-            )));
-        }
+        check_yaml_size(text)?;
         let mut outline = Self { max_values: YAML_MAX_VALUES, known_tags, ..Self::of_text(text) };
         serde_norway::Deserializer::from_str(text).try_for_each(|document| outline.deserialize(document))?;
         Ok(outline)
@@ -346,6 +354,34 @@ mod tests {
         assert_eq!(yaml_values(text).unwrap(), [json!(["1"]), json!(["2", "3"])]);
         assert!(yaml_values("").unwrap().is_empty() && yaml::<u8>("").unwrap().is_empty());
         assert!(yaml_values("- 1\n---\n[").is_err());
+    }
+
+    #[test]
+    fn one_pass_reads_what_two_passes_read() {
+        let scalars = [
+            "", "~", "null", "NULL", "nUll", "'null'", "\"\"", "1.10", "0x10", "True", "a b", "[]", "{}",
+            "*a",
+        ];
+        let shapes = [
+            "A",
+            "A: B",
+            "- A\n- B",
+            "{A: 1, B: 2}",
+            "k: [A, B]",
+            "A\n---\nB",
+            "k: |\n  A\nl: !!str B",
+            "<<: A",
+        ];
+        let mut read_in_one_pass = 0;
+        for (shape, a, b) in
+            shapes.iter().flat_map(|s| scalars.iter().flat_map(move |a| scalars.map(|b| (s, a, b))))
+        {
+            let text = shape.replace('A', a).replace('B', b);
+            let in_two_passes = Outline::of_yaml(&text, &[]).and_then(|outline| outline.values(&text));
+            assert_eq!(yaml_values(&text).ok(), in_two_passes.ok(), "{text}");
+            read_in_one_pass += usize::from(literal::documents(&text, YAML_MAX_VALUES).is_some());
+        }
+        assert!(read_in_one_pass > 500, "{read_in_one_pass}");
     }
 
     #[test]

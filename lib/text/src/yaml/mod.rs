@@ -5,6 +5,7 @@
 
 mod events;
 mod hints;
+pub(crate) mod literal;
 mod scalar;
 pub mod tree;
 
