@@ -38,18 +38,32 @@ pub struct Origin {
     source: Arc<Source>,
     /// Index among the documents that are not empty; `None` for the file as a whole.
     document: Option<usize>,
-    pub(super) path: Vec<Step>,
+    last_step: Option<Arc<Link>>,
+}
+
+/// Step of a path, which shares the earlier ones with its siblings.
+#[derive(Debug)]
+struct Link {
+    step: Step,
+    earlier: Option<Arc<Link>>,
 }
 
 impl Origin {
     pub(crate) fn of(source: &Arc<Source>, document: Option<usize>) -> Self {
-        Self { source: Arc::clone(source), document, path: Vec::new() }
+        Self { source: Arc::clone(source), document, last_step: None }
     }
 
     pub(crate) fn step(&self, step: Step) -> Self {
-        let mut inner = self.clone();
-        inner.path.push(step);
-        inner
+        let last_step = Some(Arc::new(Link { step, earlier: self.last_step.clone() }));
+        Self { last_step, ..Self::of(&self.source, self.document) }
+    }
+
+    /// Returns the steps from the root of the document.
+    pub(super) fn path(&self) -> Vec<Step> {
+        let links = std::iter::successors(self.last_step.as_deref(), |link| link.earlier.as_deref());
+        let mut path: Vec<Step> = links.map(|link| link.step.clone()).collect();
+        path.reverse();
+        path
     }
 
     /// Returns the position of a key of this mapping. If it has none, the line is that of the mapping.
@@ -71,7 +85,7 @@ impl Origin {
     fn line(&self) -> Option<usize> {
         let document = self.document?;
         let lines = self.source.lines.get_or_init(|| LineIndex::of(&self.source.text));
-        lines.line(document, &self.path)
+        lines.line(document, &self.path())
     }
 
     fn write(&self, line: Option<usize>, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -80,7 +94,7 @@ impl Origin {
             write!(f, ":{line}")?;
         }
         let mut field = String::new();
-        for step in &self.path {
+        for step in &self.path() {
             match step {
                 Step::Key(key) if field.is_empty() => field.push_str(key),
                 Step::Key(key) => write!(field, ".{key}")?,

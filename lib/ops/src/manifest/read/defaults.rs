@@ -87,7 +87,7 @@ impl TopicDefaults {
 
 /// Notes if the config of a topic or its name, which are written at `origins`, has the default of a variable.
 fn note_used_default(collector: &mut Collector, topic: &str, key: &str, origins: [&Origin; 2]) {
-    if let Some(variable) = origins.iter().find_map(|origin| collector.used_defaults.get(&origin.path)) {
+    if let Some(variable) = origins.iter().find_map(|origin| collector.used_defaults.get(&origin.path())) {
         collector
             .loaded
             .used_defaults

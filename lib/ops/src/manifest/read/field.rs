@@ -72,6 +72,9 @@ impl<'a> Field<'a> {
     pub(super) fn allow_also(&self, known: &[&str], is_allowed: fn(&str) -> bool) -> Parsed<()> {
         let mapping = self.value.as_object().ok_or_else(|| self.expected("a mapping of keys to values"))?;
         for key in mapping.keys().filter(|key| !is_extension(key)) {
+            if known.contains(&key.as_str()) && !key.contains('-') {
+                continue;
+            }
             let plain = key.replace('-', "_");
             if plain != *key && mapping.contains_key(&plain) {
                 return Err(self.origin.key(key).error(format!("{plain} is given twice")));

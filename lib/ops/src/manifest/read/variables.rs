@@ -78,9 +78,12 @@ impl Expansion<'_> {
     }
 
     fn inner_value(&mut self, step: Step, value: &mut Value, part: Part) {
-        self.origin.path.push(step);
-        self.value(value, part);
-        self.origin.path.pop();
+        if has_variable(value) {
+            let inner = self.origin.step(step);
+            let outer = std::mem::replace(&mut self.origin, inner);
+            self.value(value, part);
+            self.origin = outer;
+        }
     }
 
     fn text(&mut self, template: &str, part: Part) -> Parsed<String> {
@@ -97,7 +100,7 @@ impl Expansion<'_> {
 
         if let Some(default) = defaulted.iter().find_map(|name| used_default(name, template, self.variables))
         {
-            let mut path = origin.path.clone();
+            let mut path = origin.path();
             path.pop_if(|step| matches!(step, Step::Index(_)));
             self.used_defaults.insert(path, default);
         }
@@ -118,6 +121,17 @@ fn used_default(name: &str, template: &str, variables: &Interpolator) -> Option<
     let value = default.map(|(value, _)| value).filter(|value| !value.contains('$')).unwrap_or("VALUE");
     (!value.is_empty() || !variables.is_set(name))
         .then(|| UsedDefault { variable: name.into(), value: value.into() })
+}
+
+fn has_variable(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.contains("${"),
+        Value::Array(list) => list.iter().any(has_variable),
+        Value::Object(mapping) => {
+            mapping.iter().any(|(key, value)| key.contains("${") || has_variable(value))
+        }
+        _ => false,
+    }
 }
 
 fn is_literal(key: &str) -> bool {
