@@ -12,7 +12,7 @@ use kr_maps::CollectMap;
 use kr_text::shell;
 use kr_wire::api::ApiKey;
 
-use super::key_change::{KeyChange, TargetName, add_fallback, format_value, lacks_fallback};
+use super::key_change::{KeyChange, TargetName, add_fallback, format_value, is_fallback, lacks_fallback};
 use super::unknown_key;
 use crate::error::{Kind, OpsError};
 use crate::finding::Finding;
@@ -149,12 +149,13 @@ async fn describe_keys(
     // If the broker does not respond, these values remain unknown.
     let of_broker = client.describe_all_configs(&[ConfigTarget::Broker(broker)], WITH_SYNONYMS).await;
     let of_broker = of_broker.ok().and_then(|mut found| found.pop()?.1.ok()).unwrap_or_default();
+    let fallbacks: Vec<ConfigEntry> = of_broker.iter().filter(|entry| is_fallback(entry)).cloned().collect();
     for (target, configs) in &mut described {
         let Ok(configs) = configs else { continue };
         match target {
             ConfigTarget::BrokerDefault => add_defaults(configs, &of_broker),
             _ => configs.iter_mut().filter(|entry| lacks_fallback(entry)).for_each(|entry| {
-                add_fallback(entry, &of_broker);
+                add_fallback(entry, &fallbacks);
             }),
         }
     }

@@ -118,11 +118,11 @@ impl KeyChange {
 
     /// Returns true if the value on the resource stays the same. A broker reports the ratio `1` as `1.0`.
     fn keeps_own_value(&self) -> bool {
-        let kind = topic_key(&self.key).or_else(|| broker_key(&self.key)).map(|key| key.kind);
-        match (kind, &self.own_before, &self.own_after) {
-            (Some(Kind::Double), Some(before), Some(after)) => is_same_value(before, after),
-            (_, before, after) => before == after,
-        }
+        let (Some(before), Some(after)) = (&self.own_before, &self.own_after) else {
+            return self.own_before == self.own_after;
+        };
+        let kind = || topic_key(&self.key).or_else(|| broker_key(&self.key)).map(|key| key.kind);
+        before == after || is_same_value(before, after) && matches!(kind(), Some(Kind::Double))
     }
 
     /// Returns true if the edit sets a keystore or truststore to its current path, which makes the broker load the file
@@ -263,7 +263,12 @@ pub fn lacks_fallback(entry: &ConfigEntry) -> bool {
         && UNITS.iter().any(|(key, _)| *key == entry.name)
 }
 
-/// Adds the effective value of a broker to such a config.
+/// Returns true for a config of a broker that such a config can fall back to.
+pub fn is_fallback(entry: &ConfigEntry) -> bool {
+    UNITS.iter().any(|(_, keys)| keys.contains(&entry.name.as_str()))
+}
+
+/// Adds the effective value of a broker to a config that [`lacks_fallback`].
 pub fn add_fallback(entry: &mut ConfigEntry, of_broker: &[ConfigEntry]) {
     let keys = UNITS.iter().find(|(key, _)| *key == entry.name).map_or(&[][..], |(_, keys)| *keys);
     let value = |key: &&str| of_broker.iter().find(|known| known.name == **key && known.value.is_some());
