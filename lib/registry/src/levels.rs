@@ -109,6 +109,15 @@ impl Registry {
         }
     }
 
+    /// Returns true if setting a level would leave a subject with this level of its own as it is.
+    pub async fn has_level(&self, subject: &str, own: Option<Level>, wanted: Level) -> Result<bool, Error> {
+        // This API cannot store NONE.
+        if own.is_none() && wanted == Level::None && self.is_old_apicurio() {
+            return Ok(self.inherited_level(Some(subject)).await? == wanted);
+        }
+        Ok(own == Some(wanted))
+    }
+
     /// Sets the level of a subject, or the default of the registry. `None` removes it.
     pub async fn set_level(&self, subject: Option<&str>, level: Option<Level>) -> Result<(), Error> {
         self.change_level(subject, level).await?;

@@ -28,6 +28,6 @@ pub use context::in_context_of;
 pub use import::IMPORT_MODE;
 pub use kr_http::{Error, ErrorKind};
 pub use listing::Listing;
-pub use registration::{GivenReferences, Registration, SchemaPart};
+pub use registration::{GivenReferences, Registration, SchemaPart, ordered_imports};
 pub use registry::Registry;
 pub use subjects::{Deleted, Verdict};

@@ -33,8 +33,9 @@ pub struct SchemaPart {
     /// Version of the subject that has this schema, if there is one yet.
     pub version: Option<SubjectVersion>,
     /// Name under which other files import it.
-    name: String,
-    text: String,
+    pub name: String,
+    /// Text of the file.
+    pub text: String,
 }
 
 /// Files to register, each after those that it imports. The schema itself is the last.
@@ -112,28 +113,41 @@ impl Registration {
     pub async fn register(&mut self, registry: &Registry, index: usize) -> Result<&SubjectVersion, Error> {
         let source = self.source(index).expect("the imports are registered first");
         let part = &mut self.parts[index];
-        let id = registry.register(&part.subject, &source, self.normalize).await?;
+        let version = registry.add_version(&part.subject, &source, self.normalize).await?;
+        Ok(part.version.insert(version))
+    }
+}
+
+impl Registry {
+    /// Like [`Registry::register`], but returns the version that has the schema.
+    pub async fn add_version(
+        &self,
+        subject: &str,
+        source: &SchemaSource,
+        normalize: bool,
+    ) -> Result<SubjectVersion, Error> {
+        let id = self.register(subject, source, normalize).await?;
         // Servers before 8.0 answer only with the id.
-        let found = match registry.lookup(&part.subject, &source, self.normalize).await {
+        let found = match self.lookup(subject, source, normalize).await {
             // The registry has taken the schema for an existing version, so it has added none.
             Err(error) if error.kind() == ErrorKind::InvalidContent => return Err(error),
             found => found.map_err(Error::with_unknown_outcome)?,
         };
-        let lost = || {
-            let message = format!(
-                "the registry has accepted schema {id}, but does not list it in \"{}\" yet",
-                part.subject
-            );
+        found.ok_or_else(|| {
+            let message =
+                format!("the registry has accepted schema {id}, but does not list it in \"{subject}\" yet");
             Error::new(ErrorKind::Failing, message).with_unknown_outcome()
-        };
-        let version = found.ok_or_else(lost)?;
-        Ok(part.version.insert(version))
+        })
     }
 }
 
 /// Returns the imported files, each after those that it imports. Their subjects are in the context of the subject `parent`.
 /// `known` has further imports, which are not returned. Fails if an import is missing or the imports form a cycle.
-fn ordered_imports(local: &LocalSchema, known: &[Import], parent: &str) -> Result<Vec<SchemaPart>, Error> {
+pub fn ordered_imports(
+    local: &LocalSchema,
+    known: &[Import],
+    parent: &str,
+) -> Result<Vec<SchemaPart>, Error> {
     let invalid = |message: String| Error::new(ErrorKind::Config, message);
     let is_defined = |name: &String| local.imports.iter().chain(known).any(|import| import.name == *name);
     if let Some(name) = local.schema.direct_imports().iter().find(|name| !is_defined(name)) {
