@@ -5,6 +5,7 @@
 //! clock, threads or sockets: the supervisor of the cluster passes the requests in.
 
 mod clients;
+mod refusal_tally;
 mod refusals;
 #[cfg(test)]
 mod samples;
@@ -12,5 +13,6 @@ mod trace;
 
 pub use clients::ClientTable;
 pub use clients::report::{ClientFinding, ClientList, ClientReport, FindingKind};
+pub use refusal_tally::{RefusalCount, RefusalTally};
 pub use refusals::Refusals;
 pub use trace::{RequestError, TraceFault, TraceLine};

@@ -11,7 +11,7 @@ use kr_wire::ids::NodeId;
 use kr_wire::time::Mono;
 
 use crate::clients::error_kinds::ErrorKind;
-use crate::trace::{TraceLine, api_name};
+use crate::trace::{RequestError, TraceLine, api_name};
 
 /// Maximum number of lines for one API and error within a [`WINDOW`].
 const LINES_PER_WINDOW: u64 = 10;
@@ -57,7 +57,7 @@ impl Refusals {
     }
 }
 
-fn is_notable(refused: &ServedRequest, code: ErrorCode) -> bool {
+pub(crate) fn is_notable(refused: &ServedRequest, code: ErrorCode) -> bool {
     match ErrorKind::of(refused.header.api_key, code) {
         _ if refused.rule_that_returned(code).is_some() => true,
         ErrorKind::Ordinary => code == ErrorCode::TOPIC_ALREADY_EXISTS && refused.source == Source::Client,
@@ -71,9 +71,9 @@ fn is_write(refused: &ServedRequest) -> bool {
     refused.header.api_key == ApiKey::Produce as i16
 }
 
-/// Formats the first errors with their items.
-fn errors(node: NodeId, mut refused: ServedRequest) -> String {
-    if refused.request.len() > MAX_MESSAGE_BYTES || is_write(&refused) {
+/// Returns the notable errors with their items. It drops the messages of the request that are too large to decode.
+pub(crate) fn notable_errors(node: NodeId, refused: &mut ServedRequest) -> Vec<RequestError> {
+    if refused.request.len() > MAX_MESSAGE_BYTES || is_write(refused) {
         refused.request.clear();
     }
     if refused.response_bytes() > MAX_MESSAGE_BYTES {
@@ -81,18 +81,22 @@ fn errors(node: NodeId, mut refused: ServedRequest) -> String {
     }
 
     // A message may repeat a secret, which only the request would reveal as one.
-    let shows_messages = !refused.request.is_empty() || is_write(&refused);
-    let mut errors = TraceLine::new(node, &refused, refused.received.mono, false).errors;
-    errors.retain(|error| is_notable(&refused, ErrorCode(error.code)));
+    let shows_messages = !refused.request.is_empty() || is_write(refused);
+    let mut errors = TraceLine::new(node, refused, refused.received.mono, false).errors;
+    errors.retain(|error| is_notable(refused, ErrorCode(error.code)));
+    errors.iter_mut().filter(|_| !shows_messages).for_each(|error| error.message = None);
+    errors
+}
 
+/// Formats the first errors with their items.
+fn errors(node: NodeId, mut refused: ServedRequest) -> String {
+    let errors = notable_errors(node, &mut refused);
     let omitted = errors.len().saturating_sub(MAX_ITEMS);
     let mut parts = Vec::new();
     for error in errors.into_iter().take(MAX_ITEMS) {
         let mut part = error.name;
         part.extend(error.item.map(|item| format!(" for {item}")));
-        if shows_messages {
-            part.extend(error.message.map(|message| format!(" ({message})")));
-        }
+        part.extend(error.message.map(|message| format!(" ({message})")));
         part.extend(error.rule.map(|rule| format!(" because of fault rule {rule}")));
         parts.push(part);
     }
