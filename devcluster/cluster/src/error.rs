@@ -300,7 +300,9 @@ fn hint_for_running(OptionRefused { name, option, is_ephemeral, .. }: &OptionRef
     } else if *is_ephemeral {
         format!("choose another --name, or delete this ephemeral cluster with `kr dev down --name {name}`")
     } else {
-        format!("run `kr dev down --name {name}` first, or choose another --name")
+        format!(
+            "run `kr dev down --name {name}` first, because this needs a restart; or choose another --name"
+        )
     }
 }
 

@@ -45,7 +45,9 @@ pub use kr_node::{
     RuleState, RuleStatus, Selector, SelectorError, Source, injectable_errors, parse_feature_level,
 };
 pub use kr_registry_server::TOPIC as SCHEMAS_TOPIC;
-pub use kr_traffic::{ClientFinding, ClientList, ClientReport, FindingKind, RequestError, TraceLine};
+pub use kr_traffic::{
+    ClientFinding, ClientList, ClientReport, FindingKind, RefusalCount, RequestError, TraceLine,
+};
 
 pub use crate::address_map::address_map;
 pub use crate::adoption::{AdoptedNode, AdoptedNodes, Adoption};
@@ -72,6 +74,7 @@ pub use crate::os::open_files::TooFew;
 pub use crate::os::ports::PortError;
 pub use crate::ownership::{foreign_files_in_snapshot, is_file_manager_file, record_snapshot};
 pub use crate::plan::check;
+pub use crate::plan::declared::{Reconfiguration, check_file, reconfiguration};
 pub use crate::plan::error::PlanError;
 pub use crate::plan::properties::{
     is_deployment_property, replication_defaults_for, too_few_brokers, without_effect,
@@ -83,6 +86,7 @@ pub use crate::secure::{
     Login, SecurityDir, add_user, admin_options, is_open_without_acls, renew_certificate, requires_login,
     write_login, write_strimzi_login,
 };
+pub use crate::spec::declared::Declared;
 pub use crate::spec::listen::{AdvertisedAddress, BadAddress, is_localhost};
 pub use crate::spec::naming::Naming;
 pub use crate::spec::scram_credential::ScramCredential;

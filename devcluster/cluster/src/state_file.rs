@@ -13,6 +13,8 @@ use kr_node::{Listeners, Profile, Roles};
 use kr_os::private_file::write_private_unsynced;
 use serde::{Deserialize, Serialize};
 
+use crate::spec::Layout;
+use crate::spec::declared::Declared;
 use crate::spec::listen::{AdvertisedAddress, is_localhost, server};
 use crate::spec::secure_mode::{CertificateDefect, SecureMode};
 use crate::spec::secure_properties::planned_properties;
@@ -93,6 +95,9 @@ pub struct State {
     /// True if the nodes learn ACLs instead of enforcing them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub learns_acls: bool,
+    /// Options whose values come from a cluster file.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub declared: Option<Declared>,
 }
 
 /// Identity and ports of a node.
@@ -193,6 +198,7 @@ impl State {
             token_port: None,
             registry_port: None,
             learns_acls: false,
+            declared: None,
         }
     }
 
@@ -250,6 +256,15 @@ impl State {
     /// Returns the nodes with the role broker.
     pub fn brokers(&self) -> impl Iterator<Item = &NodeState> {
         self.nodes.iter().filter(|node| node.roles.is_broker())
+    }
+
+    /// Returns separate roles if any node is only a controller.
+    pub(crate) fn layout(&self) -> Layout {
+        if self.nodes.iter().any(|node| node.roles == Roles::Controller) {
+            Layout::Separate
+        } else {
+            Layout::Combined
+        }
     }
 
     /// Returns the addresses of the brokers for clients on this machine, as in `bootstrap.servers`.

@@ -27,7 +27,9 @@ use crate::nodes::host::{Host, Site, random_id, random_secret};
 use crate::nodes::reservation::{ports_of_other_clusters, reserve_ports_with_retry, take};
 use crate::os::open_files;
 use crate::os::ports::PortError;
+use crate::plan::declared::options_of_start;
 use crate::plan::error::PlanError;
+use crate::plan::inherit::inheriting;
 use crate::plan::properties;
 use crate::plan::running;
 use crate::plan::{self, NodePlan, PortRule};
@@ -75,10 +77,27 @@ pub async fn up_and_report(
     let started = Instant::now();
     plan::check(spec)?;
     let cluster_dir = ClusterDir::of(root, &spec.name);
+    // A state that cannot be read is reported or deleted later.
+    let earlier = cluster_dir.state().ok().flatten();
+    let is_lasting = earlier.as_ref().is_some_and(|state| !state.ephemeral || cluster_dir.is_running());
+    let is_from_options = spec.metadata.is_none() && !spec.replaces_settings;
+    let spec = &match earlier.as_ref().filter(|_| is_lasting && is_from_options) {
+        Some(state) if spec.fresh.is_some() => inheriting(spec, state),
+        Some(state) if spec.declared.is_some() => {
+            options_of_start(spec, state, &ports_of_other_clusters(root, &spec.name).into_keys().collect())?
+        }
+        _ => spec.clone(),
+    };
+
     if let Some(naming) = &spec.fresh {
-        // An ambiguous name is reported before any advice to stop the cluster.
+        // An ambiguous name is reported before the cluster is stopped.
         DeletionProof::from_naming(&cluster_dir, naming)?;
         check_before_wiping(spec)?;
+        // An ephemeral cluster belongs to the command that has started it.
+        if is_from_options && earlier.is_some_and(|state| !state.ephemeral) && cluster_dir.is_running() {
+            // A cluster that still runs is refused below.
+            let _ = Remote::new(cluster_dir.control_socket()).down().await;
+        }
     }
 
     let seed = spec.metadata.as_deref().map(seed).transpose()?;
@@ -119,8 +138,9 @@ pub async fn up_and_report(
     Ok(Up::Started(outcome?))
 }
 
-/// Finds mistakes in the options before `--fresh` deletes the data. Such a start does not depend on the existing state.
+/// Finds mistakes in the options before `--fresh` deletes the data.
 fn check_before_wiping(spec: &Spec) -> Result<(), UpError> {
+    plan::check(spec)?;
     let listeners = plan::listeners(spec, None)?;
     if spec.metadata.is_none() {
         let nodes = plan::plan(spec, None, None, &BTreeSet::new(), String::new())?.nodes;
@@ -250,6 +270,22 @@ pub(crate) async fn lock(cluster_dir: &ClusterDir, name: &str) -> Result<Option<
             return Err(UpError::Busy { name: name.to_owned() });
         }
         tokio::time::sleep(BUSY_POLL).await;
+    }
+}
+
+impl ClusterDir {
+    /// Gives a stopped cluster its earlier ports and settings again, after a start that was refused. A cluster that has got
+    /// other nodes keeps its state.
+    ///
+    /// # Errors
+    /// Fails if the state cannot be written.
+    pub fn restore_state(&self, earlier: &State) -> Result<(), UpError> {
+        let Ok(Some(_lock)) = self.lock() else { return Ok(()) };
+        let identity = |state: &State| (state.cluster_id.clone(), state.nodes.len(), state.log_dirs);
+        if !self.state().is_ok_and(|now| now.as_ref().map(identity) == Some(identity(earlier))) {
+            return Ok(());
+        }
+        earlier.write(self.dir()).map_err(|source| UpError::disk("write", self.dir(), source))
     }
 }
 
@@ -395,7 +431,7 @@ pub(crate) async fn start(
         lock: Mutex::new(Some(lock)),
         unbalanced_restart,
         ended,
-        replication: replication_defaults,
+        replication: Mutex::new(replication_defaults),
         reshaping: tokio::sync::Mutex::default(),
     });
     spawn_tasks(control_socket, &inner);

@@ -22,6 +22,7 @@ use crate::cluster::{Cluster, Inner};
 use crate::faults::fault::{Fault, FaultError, RebalancedGroup};
 use crate::faults::targets::Target;
 use crate::nodes::membership::{ChangedNode, NodeChange, NodeChangeError};
+use crate::plan::declared::Reconfiguration;
 use crate::spec::TopicSpec;
 use crate::status::{ClusterStatus, NodeReport};
 use crate::traffic::TraceOptions;
@@ -111,6 +112,13 @@ pub enum Request {
         /// Maximum time for each wait until the cluster is ready.
         timeout_ms: u64,
     },
+    /// Add brokers and replace the properties, as a cluster file asks.
+    Reconfigure {
+        /// Changes to make.
+        change: Box<Reconfiguration>,
+        /// Maximum time for each wait until the cluster is ready.
+        timeout_ms: u64,
+    },
     /// Stop all nodes until this connection ends. It has no reply in JSON.
     Freeze,
     /// Shut the cluster down. The reply comes when this is complete.
@@ -135,7 +143,7 @@ pub enum Reply {
     Clients(ClientList),
     /// Reply to `Trace`.
     Trace,
-    /// Reply to `Ready`.
+    /// Reply to `Ready` and `Reconfigure`.
     Ready,
     /// Reply to `Topics`.
     Topics,
@@ -392,6 +400,12 @@ async fn answer(cluster: &Cluster, request: Request) -> Reply {
         Request::Node { change, is_dry_run, timeout_ms } => Reply::Node(Box::new(
             cluster.change_node(&change, is_dry_run, Duration::from_millis(timeout_ms)).await,
         )),
+        Request::Reconfigure { change, timeout_ms } => {
+            match Box::pin(cluster.reconfigure(*change, Duration::from_millis(timeout_ms))).await {
+                Ok(()) => Reply::Ready,
+                Err(error) => failure(error.message, error.hints.into_iter().next()),
+            }
+        }
         Request::Freeze => unreachable!("it takes over its connection"),
         Request::Down => {
             cluster.down().await;

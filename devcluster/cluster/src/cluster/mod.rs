@@ -9,6 +9,7 @@ pub(crate) mod freeze;
 mod inject;
 pub(crate) mod leaders;
 mod rebalance;
+mod reconfigure;
 mod reshape;
 mod resolve;
 pub(crate) mod stalls;
@@ -89,7 +90,7 @@ pub(crate) struct Inner {
     pub(crate) traffic: Arc<Traffic>,
     pub(crate) lock: Mutex<Option<ClusterLock>>,
     /// Defaults for replication in this run.
-    pub(crate) replication: BTreeMap<String, String>,
+    pub(crate) replication: Mutex<BTreeMap<String, String>>,
     /// Held during a change of the nodes, so that changes happen one after the other.
     pub(crate) reshaping: tokio::sync::Mutex<()>,
     /// Time of the last start after all brokers were down, until the leaders are balanced.

@@ -165,7 +165,7 @@ impl Cluster {
         self.forget(node).await?;
         self.log(Level::Info, &format!("removed node {}", node.id));
         let state = self.state();
-        let mut factors = self.inner.replication.clone();
+        let mut factors = self.replication_defaults().clone();
         factors.extend(state.properties.clone());
         let shortage = too_few_brokers(&factors, state.brokers().count())
             .map(|warning| format!("{warning}; the defaults adapt when the cluster is restarted"));
@@ -237,7 +237,7 @@ impl Cluster {
     }
 
     /// Stores the state, updates the client files of a secured cluster, and gives both to the nodes that start later.
-    async fn reshape(&self, mut state: State, added: Vec<Host>) -> Result<(), UpError> {
+    pub(super) async fn reshape(&self, mut state: State, added: Vec<Host>) -> Result<(), UpError> {
         let cluster_dir = self.cluster_dir();
         state.has_dynamic_quorum |= self.voters().await.is_dynamic;
 
@@ -251,7 +251,8 @@ impl Cluster {
         state.write(cluster_dir.dir()).map_err(|source| UpError::disk("write", cluster_dir.dir(), source))?;
         drop(lock);
 
-        let shape = Box::new(NewShape { state: state.clone(), settings, shares, added });
+        let replication = self.replication_defaults().clone();
+        let shape = Box::new(NewShape { state: state.clone(), settings, shares, replication, added });
         self.ask(|reply| Command::Reshape(shape, reply)).await;
         self.inner.state.send_replace(state.into());
         Ok(())

@@ -1,12 +1,22 @@
-//! Requests of other processes for the clients and the trace of a cluster.
+//! Requests for the clients, the trace and the refusals of a cluster.
 
 use std::time::Duration;
 
-use kr_traffic::ClientList;
+use kr_traffic::{ClientList, RefusalCount};
 
+use crate::cluster::Cluster;
 use crate::cluster::control::{Remote, RemoteError, Reply, Request, invalid_response};
 use crate::traffic::TraceOptions;
 use crate::traffic::trace_stream::Trace;
+
+impl Cluster {
+    /// Returns the requests that were refused since the last call. The first call starts the counting.
+    pub async fn take_refusals(&self) -> Vec<RefusalCount> {
+        // A node that answers has reported its earlier responses.
+        self.nodes().await;
+        self.inner.traffic.restart_tally().into_counts()
+    }
+}
 
 impl Remote {
     /// Returns the clients that were connected within `since`. Starts all counts again if `reset` is true.

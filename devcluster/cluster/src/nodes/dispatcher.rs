@@ -57,6 +57,7 @@ pub(crate) struct NewShape {
     pub(crate) state: State,
     pub(crate) settings: NodeSettings,
     pub(crate) shares: Shares,
+    pub(crate) replication: BTreeMap<String, String>,
     /// Nodes that were added. They are not started yet.
     pub(crate) added: Vec<Host>,
 }
@@ -169,12 +170,13 @@ impl Dispatcher {
         }
     }
 
-    fn reshape(&mut self, NewShape { state, settings, shares, added }: NewShape) {
+    fn reshape(&mut self, NewShape { state, settings, shares, replication, added }: NewShape) {
         self.hosts.keys().filter(|id| state.node(**id).is_none()).for_each(|id| self.faults.forget(*id));
         self.hosts.retain(|id, _| state.node(*id).is_some());
         self.hosts.extend(added.into_iter().map(|host| (host.node.id, host)));
         // An empty directory now gets its metadata from the quorum.
         self.site.seed = None;
+        self.site.replication = replication;
         (self.site.state, self.site.settings, self.site.shares) = (state, settings, shares);
     }
 

@@ -98,6 +98,21 @@ pub enum PlanError {
         /// Current value: a phrase that starts with a space.
         has: String,
     },
+    /// A cluster file differs from its cluster in something that is fixed when a cluster is created.
+    #[error("cluster \"{name}\" has {has}, but the file means {wanted}; this change needs --fresh")]
+    NeedsFresh {
+        /// Name of the cluster.
+        name: String,
+        /// Current value.
+        has: String,
+        /// Value of the file, or the default if it has none.
+        wanted: String,
+        /// True if the difference is the number of controllers, which the file may not state.
+        is_of_controllers: bool,
+    },
+    /// A cluster file has a property that could open the cluster to the network, or delete data.
+    #[error("a file cannot set {0}")]
+    NotForFiles(String),
     /// Options contradict each other, or a feature level is not possible.
     #[error("{0}")]
     Conflict(String),
@@ -173,6 +188,15 @@ impl PlanError {
             | Self::SecureMode { .. }
             | Self::Metadata { .. } => {
                 Some("leave out the option, use another --name, or delete its data with --fresh")
+            }
+            Self::NeedsFresh { is_of_controllers: true, .. } => {
+                Some("to keep the data, write the current number as `controllers`; to delete it, add --fresh")
+            }
+            Self::NeedsFresh { .. } => {
+                Some("to keep the data, restore the value in the file; to delete it, add --fresh")
+            }
+            Self::NotForFiles(_) => {
+                Some("use `port` and `secure`; for other addresses or logins, use `kr dev up --set`")
             }
             Self::UnknownProperty(_) => Some(
                 "list the properties with `kr broker config get 1 --all`; to skip unknown ones as Kafka does, \

@@ -3,7 +3,9 @@
 //! A later start keeps the identity and controllers of a cluster. It can add brokers, and change ports, properties and the
 //! profile.
 
+pub(crate) mod declared;
 pub(crate) mod error;
+pub(crate) mod inherit;
 pub(crate) mod node_ids;
 pub(crate) mod properties;
 pub(crate) mod running;
@@ -256,6 +258,7 @@ fn plan_new(spec: &Spec, taken: &BTreeSet<u16>, new_id: String) -> Result<Plan, 
     state.secure = spec.secure;
     state.is_copy = spec.copy_of.is_some();
     state.properties = spec.properties.clone();
+    state.declared = spec.declared.clone();
     state.feature_levels = spec.feature_levels.clone();
     state.has_dynamic_quorum = state.feature_levels.remove(KRAFT_VERSION) > Some(0);
     state.log_dirs = check_count("log directories", spec.log_dirs.unwrap_or(1), MAX_LOG_DIRS)?;
@@ -335,6 +338,9 @@ fn plan_existing(spec: &Spec, observed: &State, taken: &BTreeSet<u16>) -> Result
     state.log_dirs = log_dirs;
     state.profile = spec.profile.unwrap_or(state.profile);
     state.properties.extend(spec.properties.clone());
+    if let Some(declared) = &mut state.declared {
+        declared.settings.retain(|name| !spec.properties.contains_key(name));
+    }
     Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }
 
@@ -343,7 +349,7 @@ fn check_fixed_options(spec: &Spec, observed: &State) -> Result<(), PlanError> {
     let name = || observed.name.clone();
 
     let controllers = observed.controllers().count();
-    let is_separate = observed.nodes.iter().any(|node| node.roles == Roles::Controller);
+    let is_separate = observed.layout() == Layout::Separate;
     let changes_count = spec.controllers.is_some_and(|wanted| wanted as usize != controllers);
     let changes_layout = spec.layout.is_some_and(|layout| (layout == Layout::Separate) != is_separate);
     if changes_count || changes_layout {

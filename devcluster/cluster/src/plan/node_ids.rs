@@ -10,7 +10,7 @@ use crate::spec::{Layout, MAX_NODES, Spec};
 
 /// Id of the first node that is only a controller.
 const FIRST_CONTROLLER_ID: i32 = 101;
-const DEFAULT_NODES: u32 = 3;
+pub(crate) const DEFAULT_NODES: u32 = 3;
 const DEFAULT_CONTROLLERS: u32 = 3;
 
 /// Returns the roles of the nodes of a new cluster, by id.
@@ -26,8 +26,7 @@ pub(crate) fn roles(spec: &Spec) -> Result<BTreeMap<i32, Roles>, PlanError> {
     };
     let mut nodes: BTreeMap<i32, Roles> = brokers.iter().map(|id| (*id, Roles::Broker)).collect_map();
 
-    // An even number of controllers tolerates no more failures than the odd number below it.
-    let by_default = if broker_count < DEFAULT_CONTROLLERS { 1 } else { DEFAULT_CONTROLLERS };
+    let by_default = default_controllers(broker_count);
     let wanted = listed_count(spec.controllers, &spec.controller_ids, "--controllers", "--controller-ids")?;
     // Unless they are separate or listed, the controllers are the first brokers.
     let max_controllers =
@@ -51,6 +50,11 @@ pub(crate) fn roles(spec: &Spec) -> Result<BTreeMap<i32, Roles>, PlanError> {
         nodes.insert(id, if brokers.contains(&id) { Roles::Combined } else { Roles::Controller });
     }
     Ok(nodes)
+}
+
+/// Returns the number of controllers for this many brokers. An even number tolerates no more failures than the odd one below it.
+pub(crate) fn default_controllers(brokers: u32) -> u32 {
+    if brokers < DEFAULT_CONTROLLERS { 1 } else { DEFAULT_CONTROLLERS }
 }
 
 /// Returns the number of nodes that a count and a list of ids agree on, if one of them is given.

@@ -129,11 +129,16 @@ pub(crate) fn import_defaults(state: &State) -> BTreeMap<String, String> {
     PAUSED_RETENTION.into_iter().map(|(name, value)| (name.to_owned(), value.to_owned())).collect_map()
 }
 
+/// Returns the names of the properties that pause retention.
+pub(crate) fn paused_intervals() -> impl Iterator<Item = &'static str> {
+    PAUSED_RETENTION.into_iter().map(|(name, _)| name)
+}
+
 /// Pauses retention, even if the user has set its intervals before.
 pub(crate) fn pause_retention(state: &mut State) {
     state.is_imported = true;
     for properties in state.node_properties.values_mut().chain([&mut state.properties]) {
-        properties.retain(|name, _| PAUSED_RETENTION.iter().all(|(paused, _)| paused != name));
+        properties.retain(|name, _| paused_intervals().all(|paused| paused != name));
     }
 }
 

@@ -6,7 +6,6 @@ use std::net::IpAddr;
 
 use kr_kafka::features::KRAFT_VERSION;
 use kr_kafka::secrets::is_secret_config;
-use kr_node::Roles;
 use kr_text::count::counted;
 
 use crate::plan::node_ids::listed;
@@ -55,7 +54,7 @@ pub fn check(spec: &Spec, state: &State) -> Result<(), OptionRefused> {
         return refuse(format!("--log-dirs {wanted}"), format!(" with --log-dirs {}", state.log_dirs));
     }
 
-    let is_separate = state.nodes.iter().any(|node| node.roles == Roles::Controller);
+    let is_separate = state.layout() == Layout::Separate;
     match spec.layout {
         Some(Layout::Separate) if !is_separate => {
             return refuse("--roles separate".to_owned(), " with combined roles".to_owned());
@@ -188,6 +187,7 @@ fn other_security(spec: &Spec, state: &State) -> Option<(String, String)> {
 #[cfg(test)]
 mod tests {
     use kr_node::Profile;
+    use kr_node::Roles;
 
     use super::*;
     use crate::state_file::NodeState;

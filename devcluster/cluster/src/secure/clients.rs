@@ -295,13 +295,15 @@ fn text(path: &Path) -> String {
     path.display().to_string()
 }
 
-/// Returns the options with which the commands of `kr dev` connect to a running cluster as the administrator.
+/// Returns the options with which the commands of `kr dev` connect to a running cluster and its registry as the administrator.
 pub fn admin_options(cluster_dir: &ClusterDir, state: &State) -> Result<Options, UpError> {
     let mut options = Options { client_id: "kr-dev".to_owned(), ..Options::unguarded() };
     let mut properties = vec![("bootstrap.servers", state.bootstrap())];
     properties.extend(address_map(state));
+    properties.extend(state.registry_url().map(|url| ("schema.registry.url", url)));
     if let Some(login) = Login::read(cluster_dir, state, ADMIN)? {
         properties.extend(login.librdkafka());
+        properties.extend(login.registry_user().map(|user| ("basic.auth.user.info", user)));
         // The certificate may be wrong on purpose. The cluster holds these loopback ports even while a node is down.
         properties.push(("enable.ssl.certificate.verification", "false".to_owned()));
     }

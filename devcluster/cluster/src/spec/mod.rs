@@ -1,6 +1,7 @@
 //! Options of a cluster as the user wrote them. An absent option means the existing value, or the default for a new
 //! cluster.
 
+pub(crate) mod declared;
 pub(crate) mod listen;
 pub(crate) mod naming;
 pub(crate) mod scram_credential;
@@ -17,6 +18,7 @@ use kr_node::Profile;
 use kr_os::path::is_reserved;
 use serde::{Deserialize, Serialize};
 
+use crate::spec::declared::Declared;
 use crate::spec::listen::AdvertisedAddress;
 use crate::spec::naming::Naming;
 use crate::spec::scram_credential::ScramCredential;
@@ -106,7 +108,8 @@ pub struct Spec {
     pub registry: Option<RegistryChoice>,
     /// True if the data is deleted when the cluster ends. Only a new cluster can be ephemeral.
     pub ephemeral: bool,
-    /// Request to delete existing data before the start, with the way in which the user has selected the cluster.
+    /// Request to delete existing data before the start, with the way in which the user has selected the cluster. The nodes
+    /// and settings stay, unless they come from a snapshot.
     pub fresh: Option<Naming>,
     /// True if an existing cluster keeps no properties, ports, racks, profile or registry of its earlier runs.
     pub replaces_settings: bool,
@@ -119,6 +122,8 @@ pub struct Spec {
     pub metadata: Option<PathBuf>,
     /// Id of a new cluster. It counts as a copy, because another cluster may have the same id.
     pub copy_of: Option<String>,
+    /// Options that come from a cluster file. They replace those of an earlier one.
+    pub declared: Option<Declared>,
 }
 
 impl Spec {

@@ -14,7 +14,7 @@ use kr_node::{
     Api, Level, Observation, ObservedDetail, RequestInfo, Selector, ServedRequest, Source, Subject,
 };
 use kr_server::{Clock, LogSink, RequestSink};
-use kr_traffic::{ClientList, ClientTable, Refusals, TraceLine};
+use kr_traffic::{ClientList, ClientTable, RefusalTally, Refusals, TraceLine};
 use kr_wire::ids::NodeId;
 use kr_wire::time::{Mono, Now};
 use serde::{Deserialize, Serialize};
@@ -150,6 +150,8 @@ pub(crate) struct Traffic {
     clients: Mutex<ClientTable>,
     traces: Mutex<Vec<RunningTrace>>,
     refusals: Option<Mutex<RefusalLog>>,
+    /// Counts of the refused requests, once somebody has asked for them.
+    tally: Mutex<Option<RefusalTally>>,
     is_tracing: AtomicBool,
     is_tracing_nodes: AtomicBool,
 }
@@ -201,6 +203,17 @@ impl Traffic {
         groups.iter().for_each(|forced| table.rebalance_forced(&forced.group, now));
     }
 
+    /// Starts to count the refused requests anew, and returns the counts so far.
+    pub(crate) fn restart_tally(&self) -> RefusalTally {
+        locked(&self.tally).replace(RefusalTally::default()).unwrap_or_default()
+    }
+
+    fn with_tally(&self, change: impl FnOnce(&mut RefusalTally)) {
+        if let Some(tally) = &mut *locked(&self.tally) {
+            change(tally);
+        }
+    }
+
     fn detail(&self) -> ObservedDetail {
         match (self.is_tracing.load(Ordering::SeqCst), self.is_tracing_nodes.load(Ordering::SeqCst)) {
             (_, true) => ObservedDetail::TraceWithNodes,
@@ -229,7 +242,8 @@ impl Traffic {
     fn observe(&self, node: NodeId, observation: Observation, now: Now) {
         let served = match observation {
             Observation::Served(served) => served,
-            Observation::Refused(refused) => {
+            Observation::Refused(mut refused) => {
+                self.with_tally(|tally| tally.add(node, &mut refused));
                 if let Some(mut log) = self.refusals.as_ref().map(locked)
                     && let Some(line) = log.recent.line(node, *refused)
                 {

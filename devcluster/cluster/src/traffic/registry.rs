@@ -7,7 +7,7 @@ use kr_node::{FaultAction, FaultRules, Level, RegistryRequest, RequestOutcome};
 use kr_registry_server::http::{Request, Response};
 use kr_registry_server::{Exchange, Middleware, error_response};
 use kr_server::Clock;
-use kr_traffic::{RequestError, TraceFault, TraceLine};
+use kr_traffic::{RefusalCount, RequestError, TraceFault, TraceLine};
 use kr_wire::time::Now;
 use serde_json::{Value, json};
 
@@ -203,10 +203,35 @@ impl<'a> OpenRequest<'a> {
             rule: injecting_hit.map(|(rule, _)| *rule),
         })
     }
+
+    /// Returns the refusal of the request, unless clients retry it, or have only asked if something exists.
+    fn refusal(&self) -> Option<RefusalCount> {
+        /// Codes for a subject or a schema that a serializer needs.
+        const MISSING: [i64; 2] = [40401, 40403];
+
+        let (status, text) = self.response.as_ref().filter(|(status, _)| (400..500).contains(status))?;
+        let response_body = body(text.as_bytes());
+        let is_of_kr =
+            self.client_id.as_deref().is_some_and(|software| software == "kr" || software.starts_with("kr-"));
+        let is_missing = response_body["error_code"].as_i64().is_some_and(|code| MISSING.contains(&code));
+        if [408, 429].contains(status) || *status == 404 && (is_of_kr || !is_missing) {
+            return None;
+        }
+
+        Some(RefusalCount {
+            api: "SchemaRegistry".to_owned(),
+            resource: Some(self.line.clone()),
+            error: self.error(&response_body)?,
+            user: self.user.clone(),
+            is_retriable: false,
+            count: 1,
+        })
+    }
 }
 
 impl Drop for OpenRequest<'_> {
     fn drop(&mut self) {
+        self.traffic.with_tally(|tally| self.refusal().into_iter().for_each(|refusal| tally.count(refusal)));
         let is_plain =
             self.hits.is_empty() && self.response.as_ref().is_some_and(|(status, _)| *status < 400);
         self.traffic.offer_line(self.received.mono, |options| {
