@@ -164,6 +164,9 @@ async fn cluster_id(servers: &Servers) -> Option<String> {
 /// Names the service, or else the cluster, for the question.
 fn server_name(servers: &Servers, cluster_id: Option<&str>) -> String {
     match (&servers.registry, &servers.connect) {
+        (Some(registry), _) if let Some(id) = cluster_id => {
+            format!("cluster {id} and schema registry {}", registry.urls().join(","))
+        }
         (Some(registry), _) => format!("schema registry {}", registry.urls().join(",")),
         (None, Some(connect)) => format!("Kafka Connect {}", connect.urls().join(",")),
         (None, None) => format!("cluster {}", cluster_id.unwrap_or("unknown")),

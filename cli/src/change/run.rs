@@ -148,14 +148,8 @@ impl ChangeRun {
         Ok(())
     }
 
-    /// Makes the changes of `kr dev up --file` without a question. Fails for a mistake. A cluster that was just created
-    /// has nothing to lose, so only the others get their review printed, and a journal entry.
-    pub async fn send_to_dev_cluster(
-        context: &mut Context,
-        client: &Client,
-        intent: Intent,
-        is_new: bool,
-    ) -> Result<Sent, CliError> {
+    /// Reviews the changes of `kr dev up --file`. Fails for a mistake.
+    pub async fn review_for_dev_cluster(client: &Client, intent: Intent) -> Result<Reviewed, CliError> {
         let state = Box::pin(read::state(client, &intent.changes)).await?;
         let reviewed = Reviewed::of(&state, intent);
         reviewed.check().map_err(|mut refusal| {
@@ -167,17 +161,28 @@ impl ChangeRun {
                 .for_each(|hint| *hint += " to kr apply, with the same files");
             refusal
         })?;
+        Ok(reviewed)
+    }
 
+    /// Makes such changes without a question. A cluster that was just created has nothing to lose, so only the others get
+    /// their review printed, and a journal entry.
+    pub async fn send_to_dev_cluster(
+        context: &mut Context,
+        servers: &Servers,
+        reviewed: Reviewed,
+        is_new: bool,
+    ) -> Result<Sent, CliError> {
         let run = Self { reviewed, args: ChangeArgs::default() };
         if !is_new && !run.changes_nothing() {
             let summary = ChangeSummary { rows: run.verdict().rows.clone(), ..ChangeSummary::default() };
             summary.body().iter().for_each(|(line, _)| context.status(line));
             print_harm(context, run.verdict());
-            context.open_journal_entry(&run.reviewed, cluster_identity(client, &context.environment));
+            let identity =
+                servers.client.as_ref().and_then(|client| cluster_identity(client, &context.environment));
+            context.open_journal_entry(&run.reviewed, identity);
         }
 
-        let servers = Servers { client: Some(client.clone()), registry: None, connect: None };
-        let sent = run.send_permitted(context, &servers).await.map_err(|error| fail(context, error))?;
+        let sent = run.send_permitted(context, servers).await.map_err(|error| fail(context, error))?;
         let failures = sent.failures.iter().map(|(_, failure)| failure.clone()).collect();
         let mut report = Report { failures, ..Report::of(vec![()]) };
         run.finish(context, outcome(&report, sent.has_effect), &mut report.failures);
@@ -223,7 +228,11 @@ impl ChangeRun {
                     kr_ops::send::validate(&client, self.intent()).await
                 }
                 // The planners of services have made their checks.
-                Permission::DryRun(_) => Ok(Sent::default()),
+                Permission::DryRun(_) => {
+                    let mut checked = Sent::default();
+                    checked.steps = self.intent().changes.len();
+                    Ok(checked)
+                }
                 Permission::Granted { servers, .. } => {
                     self.send_permitted(context, &servers).await.map_err(|error| fail(context, error))
                 }

@@ -191,6 +191,11 @@ impl Context {
         Ok(self.connections.selected.registry.clone())
     }
 
+    /// Replaces the configured registry, for a command that runs inside another one.
+    pub fn use_registry(&mut self, registry: Option<Registry>) {
+        self.connections.selected.registry = registry;
+    }
+
     /// Returns the options for the client of a service, which works without brokers.
     pub(super) fn service_options(&mut self, service: Service) -> Result<Options, CliError> {
         let mut options = match &self.connections.known_options {

@@ -220,8 +220,17 @@ fn with_output(page: &str, command: &str, printed: &str) -> String {
     lines.join("\n") + &rest[end..]
 }
 
+/// Saves the blocks of YAML whose first line is a comment with the name of a file.
+fn save_files(user: &User, page: &str) {
+    for block in page.split("```yaml\n# ").skip(1).filter_map(|rest| rest.split("```").next()) {
+        let (name, text) = block.split_once('\n').expect("the block has lines");
+        std::fs::write(user.home.path().join(name), text).unwrap();
+    }
+}
+
 /// Runs the examples of a page, and checks their exit codes. Returns each one with the text that it printed.
 fn run_examples(user: &User, page: &str, start: fn(&User, &str) -> Session) -> Vec<(Example, String)> {
+    save_files(user, page);
     let mut results = Vec::new();
     for example in examples(page) {
         let line = &example.command;
@@ -266,7 +275,9 @@ fn play_zombie_controller(session: &mut Session) {
 }
 
 fn run_guide(user: &User) {
-    let examples = examples(&read("docs/guide.md"));
+    let page = read("docs/guide.md");
+    save_files(user, &page);
+    let examples = examples(&page);
     assert!(examples.len() > 4);
     let mut first_broker: Option<String> = None;
     for Example { command, output } in examples {

@@ -38,6 +38,7 @@ mod positions;
 mod procedures;
 mod produce;
 mod produce_review;
+mod projects;
 mod prompts;
 #[expect(dead_code, reason = "the tests in `it` use the rest")]
 #[path = "../it/pty.rs"]

@@ -14,7 +14,6 @@ fn options_that_require_a_restart_are_rejected() {
     let up = user.item(&["dev", "up", "-d", "-n", "1", "--port", "0", "--set", "num.partitions=2"]);
     for options in [&["-d"][..], &[]] {
         for (option, refused) in [
-            ("--fresh", "cannot apply --fresh: cluster \"dev\" is running\n"),
             ("-n5", "cannot apply --nodes 5: cluster \"dev\" is running with 1 broker\n"),
             ("--set=num.partitions=3", "cannot apply --set num.partitions=3: "),
         ] {

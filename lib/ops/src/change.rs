@@ -22,6 +22,7 @@ use crate::config::key_change::{KeyChange, TargetName};
 use crate::edit::{AclEdit, QuotaEdit};
 use crate::finding::{Finding, Overrides};
 use crate::keys::Placement;
+use crate::manifest::plan::NewVersion;
 use crate::passwords::PasswordSource;
 use crate::reassign::earlier_runs::EarlierPart;
 use crate::reassign::execution::ExecutionOptions;
@@ -159,6 +160,8 @@ pub enum Change {
     UnregisterController(NodeId),
     /// Registers a schema and its imports, unless their subjects have them.
     RegisterSchemas(Registration),
+    /// Registers the schemas of files in this order, each with its unified diff against the latest version.
+    AddVersions(Vec<(NewVersion, Option<String>)>),
     /// Gives subjects the schemas of the records that a copy writes.
     CopySchemas(Vec<String>),
     /// Registers soft-deleted versions of subjects again, in this order.
@@ -176,6 +179,7 @@ pub enum Change {
 macro_rules! service_steps {
     () => {
         Change::RegisterSchemas(_)
+            | Change::AddVersions(_)
             | Change::CopySchemas(_)
             | Change::RestoreSchemas(_)
             | Change::DeleteSchemas(_)

@@ -106,7 +106,8 @@ async fn read_with_query(
     query: &TopicQuery,
     PlanOptions { prune, finds_kept, .. }: PlanOptions<'_>,
 ) -> (ClusterState, Vec<Failure>) {
-    let sections: Vec<Section> = Section::ALL.into_iter().filter(|section| wanted.has(*section)).collect();
+    let sections: Vec<Section> =
+        Section::OF_BROKERS.into_iter().filter(|section| wanted.has(*section)).collect();
     let needs_configs = |name: &str| match wanted.topics.as_ref().and_then(|topics| topics.get(name)) {
         Some(topic) => topic.configs.is_some(),
         // An undo needs the configs to create a pruned topic again.
@@ -121,7 +122,7 @@ async fn read_with_query(
         ClusterRead::of(client, &sections, query, needs_configs, keys).await;
 
     let is_declared = |section: &Section| match section {
-        Section::Topics => true,
+        Section::Topics | Section::Schemas => true,
         Section::Acls => wanted.acls.iter().flatten().next().is_some(),
         Section::Quotas => wanted.quotas.iter().flatten().next().is_some(),
         Section::Users => wanted.users.iter().flatten().next().is_some(),

@@ -20,7 +20,7 @@ use crate::topic::internal::{STREAMS, application_of, has_evidence_of_applicatio
 use crate::topic_query::TopicQuery;
 
 /// Content of a cluster for a file.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct Export {
     /// Objects with their scope.
     pub manifest: Manifest,

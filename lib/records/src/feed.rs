@@ -85,15 +85,7 @@ impl RecordFeed {
                 return Ok(false);
             }
 
-            for input in inputs.sendable() {
-                let Ok(record) = &mut input.record else { continue };
-                if self.encoder.applies_to(&input.notes.schemas)
-                    && let Err(error) = self.encoder.encode(record, &input.notes.schemas).await
-                {
-                    input.record = Err(BadInput::Unencoded(Box::new(error)));
-                    break;
-                }
-            }
+            inputs.encode(&mut self.encoder).await;
             Ok(true)
         })
     }

@@ -26,7 +26,7 @@ use tokio::sync::mpsc;
 use crate::format::read::RecordReader;
 use crate::json::LineNotes;
 use crate::recipe::Recipe;
-use crate::schemas::EncodeError;
+use crate::schemas::{EncodeError, RecordEncoder};
 
 use reader::SourceReader;
 
@@ -254,12 +254,29 @@ impl Inputs {
         }
     }
 
-    /// Reads all input, and returns its first part that is no record.
+    /// Encodes the received records, up to the first that does not fit its schema.
+    pub(crate) async fn encode(&mut self, encoder: &mut RecordEncoder) {
+        for input in self.sendable() {
+            let Ok(record) = &mut input.record else { continue };
+            if encoder.applies_to(&input.notes.schemas)
+                && let Err(error) = encoder.encode(record, &input.notes.schemas).await
+            {
+                input.record = Err(BadInput::Unencoded(Box::new(error)));
+                break;
+            }
+        }
+    }
+
+    /// Reads all input, and returns its first part that is no record, or does not fit its schema.
     ///
     /// # Errors
     /// Fails if a source cannot be read.
-    pub async fn first_invalid(mut self) -> Result<Option<(Origin, BadInput)>, Unreadable> {
+    pub async fn first_invalid(
+        mut self,
+        encoder: &mut RecordEncoder,
+    ) -> Result<Option<(Origin, BadInput)>, Unreadable> {
         while self.receive().await? {
+            self.encode(encoder).await;
             let invalid = self.batch.drain(..).find_map(|input| Some((input.origin, input.record.err()?)));
             if invalid.is_some() {
                 return Ok(invalid);

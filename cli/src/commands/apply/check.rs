@@ -13,6 +13,7 @@ use kr_text::shell;
 use super::ApplyArgs;
 use crate::commands::prelude::*;
 use crate::inputs::cluster_files::{NAMES_MAX, parse, select_sections};
+use crate::inputs::dev_options::section::DeclaredCluster;
 use crate::output::answer::{Answer, Block};
 
 /// A topic of the files, with its defaults and variables resolved.
@@ -63,6 +64,7 @@ pub(super) fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliEr
     select_sections(&mut loaded, |section| args.sections.contains(section), args.prune, context)?;
 
     let mut check = OfflineCheck::new(&loaded);
+    check.mistakes.extend(DeclaredCluster::from_files(&loaded).err().into_iter().flatten());
     if args.prune {
         check.mistakes.extend(loaded.truncated.iter().chain(&loaded.incomplete).cloned());
     }
@@ -78,7 +80,10 @@ pub(super) fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliEr
 
 fn valid_answer(args: &ApplyArgs, loaded: &Loaded, check: OfflineCheck) -> Answer {
     let objects = loaded.origins.keys().filter(|object| loaded.manifest.has(object.section()));
-    let counts = count_objects(&objects.cloned().collect());
+    let mut counts = count_objects(&objects.cloned().collect());
+    if loaded.dev.is_some() {
+        counts += if counts.is_empty() { "a dev cluster" } else { ", a dev cluster" };
+    }
     let content = if counts.is_empty() { "the files declare nothing" } else { &counts };
     let mut answer = Answer::new(TextStyle::Good, format!("Valid: {content}"));
 

@@ -12,7 +12,7 @@ use std::path::PathBuf;
 use kr_maps::CollectMap;
 use kr_ops::apply::positions::located;
 use kr_ops::apply::saved::SavedPlan;
-use kr_ops::apply::{FilePlan, StepInputs, note_unpruned};
+use kr_ops::apply::{FilePlan, StepInputs, note_unpruned, notes_of_older_versions};
 use kr_ops::change::{Password, ReplicaMoves};
 use kr_ops::manifest::Object;
 use kr_ops::manifest::plan::{Change, Difference, PlanOptions, Stage};
@@ -76,9 +76,9 @@ impl ApplyArgs {
 struct ApplyRow {
     /// `create`, `update` or `delete`.
     action: &'static str,
-    /// `topics`, `acls`, `quotas` or `users`.
+    /// `topics`, `acls`, `quotas`, `users` or `schemas`.
     section: &'static str,
-    /// Name of the topic, ACL, quota entity or user.
+    /// Name of the topic, ACL, quota entity, user or subject.
     name: String,
     /// Config, quota, mechanism or other value that changes; null for a whole topic or an ACL.
     key: Option<String>,
@@ -160,6 +160,7 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     }
 
     note_unpruned(&planned.plan.planned, context);
+    notes_of_older_versions(&planned.plan.planned).for_each(|note| context.note(note));
     let reviewed =
         ChangeRun::review(context, intent, ChangeArgs { dry_run: args.is_dry_run(), ..args.change }).await?;
     // A missing right should stop the plan before its first step.
@@ -192,9 +193,14 @@ async fn from_files(args: &ApplyArgs, context: &mut Context) -> Result<Planned, 
 
 async fn from_plan(saved: SavedPlan, context: &mut Context) -> Result<Planned, CliError> {
     let client = context.client_to_change().await?;
-    let plan =
-        FilePlan::of_saved(&client, &saved, cluster_identity(&client, &context.environment).as_deref())
-            .await?;
+    let registry = change::file_plan::registry(saved.has_schemas(), context)?;
+    let plan = FilePlan::of_saved(
+        &client,
+        registry,
+        &saved,
+        cluster_identity(&client, &context.environment).as_deref(),
+    )
+    .await?;
     let made = saved.changes.len() - plan.planned.changes.len();
     if plan.unread.is_empty() && made > 0 {
         context.status(format!("{} of the plan made already", counted(made, "change")));

@@ -6,9 +6,9 @@ use kr_interchange::{ForeignSettings, InterchangeError};
 use kr_maps::CollectMap;
 use kr_text::env_file::Variables;
 
-use super::set_option::Property;
 use super::transfer::interchange_error;
 use crate::commands::prelude::*;
+use crate::inputs::dev_options::set_option::Property;
 
 // Heading in the help.
 pub(super) const EXISTING: &str = "Existing settings and data";

@@ -9,13 +9,14 @@ use kr_text::duration::parse_duration;
 
 use super::clusters::NameArgs;
 use super::launch::note_deletion;
-use super::security_args::SecurityArgs;
-use super::set_option::{self, Property, warn_of_visible_secrets};
 use super::shape_args::{ProfileArg, ShapeArgs, note_retention, note_unused_properties};
 use super::transfer::{interchange_error, with_progress};
 use super::up::{self, UpArgs};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::{remove_leftovers, root};
+use crate::inputs::dev_options::DeclarableArgs;
+use crate::inputs::dev_options::security_args::SecurityArgs;
+use crate::inputs::dev_options::set_option::{self, Property, warn_of_visible_secrets};
 use crate::inputs::files::expand_wildcards;
 
 declare!("dev import", selects: ConfigFile, needs: []);
@@ -77,8 +78,8 @@ pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, Cl
         warn_of_visible_secrets(&args.set, context);
     }
     set_option::resolve(&mut args.set, context)?;
-    let shape =
-        ShapeArgs { profile: args.profile, set: args.set, security: args.security, ..ShapeArgs::default() };
+    let declarable = DeclarableArgs { set: args.set, security: args.security, ..DeclarableArgs::default() };
+    let mut shape = ShapeArgs { declarable, profile: args.profile, ..ShapeArgs::default() };
     let fresh = if args.replace { Some(args.name.naming(context)?) } else { None };
     let spec = Spec { port: args.port, fresh, ..shape.spec(args.name.as_str()) };
     remove_leftovers(context).await?;
@@ -94,11 +95,12 @@ pub async fn run(mut args: ImportArgs, context: &mut Context) -> Result<Exit, Cl
     if state.is_imported {
         note_retention(&state, context);
     }
-    note_unused_properties(&shape.set, context);
+    note_unused_properties(&shape.declarable.set, context);
     // The cluster has stored its port and its properties.
+    shape.declarable.set.clear();
     let start = UpArgs {
         name: args.name,
-        shape: ShapeArgs { set: Vec::new(), ..shape },
+        shape,
         detach: args.detach,
         wait: args.wait.map(Some),
         ..UpArgs::default()

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use kr_devcluster::{
-    Cluster, ClusterDir, DeletedCluster, NAME_SUFFIX, Remote, SecurityDir, Spec, TopicSpec, Up, UpError,
-    temporary_name, up_and_report,
+    Cluster, ClusterDir, DeletedCluster, NAME_SUFFIX, RegistryChoice, Remote, SecurityDir, Spec, TopicSpec,
+    Up, UpError, temporary_name, up_and_report,
 };
 use kr_interchange::{InterchangeError, Snapshot};
 use serde::Deserialize;
@@ -81,12 +81,19 @@ pub(super) async fn start_for_tests(
         .transpose()?;
     ensure_writable_root(context)?;
     let (port, further) = ports.split_first().unwrap_or((&0, &[]));
-    let mut spec = Spec {
+    let of_line = Spec {
         port: Some(*port),
         further_ports: further.to_vec(),
         ephemeral: true,
         ..shape.spec(&temporary_name())
     };
+    let has_own_registry = of_line.registry.is_some();
+    let mut spec = shape.with_files(of_line);
+    // The port in a file belongs to the project's own cluster, which may be running.
+    if !has_own_registry && matches!(spec.registry, Some(RegistryChoice::OnPort(_))) {
+        spec.registry = Some(RegistryChoice::On);
+    }
+
     let Some((name, snapshot)) = snapshot else { return start_temporary(spec, context).await };
     remove_leftovers(context).await?;
     let root = root(context)?;

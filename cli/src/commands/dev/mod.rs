@@ -10,6 +10,7 @@ mod clients;
 mod cluster_file;
 mod clusters;
 mod container;
+mod declared_topics;
 mod degrade;
 mod detach;
 mod down;
@@ -29,15 +30,13 @@ mod partition;
 mod process;
 mod ready;
 mod rebalance;
-mod registry_args;
+mod refusals;
 mod renew;
 mod restart;
 mod rules;
 mod run;
-mod security_args;
 mod selection;
 mod selector_args;
-mod set_option;
 mod shape_args;
 mod snapshot;
 mod status;
@@ -71,6 +70,7 @@ pub enum DevCommand {
 Examples:
   kr dev up -d
   kr dev up -d --nodes 1 --topic orders:3
+  kr dev up -d --file kafka.yaml
   kr dev up -d --fresh --port 9192
   kr dev up -d --name secured --secure scram")]
     Up(up::UpArgs),
@@ -83,9 +83,10 @@ Examples:
     /// Run a command with a temporary cluster
     ///
     /// Starts a cluster on free ports, runs the command, and then deletes the cluster. The command gets the
-    /// variables of `kr dev env`, such as KAFKA_BOOTSTRAP_SERVERS. Its exit code becomes that of kr.
+    /// variables of `kr dev env`, such as KAFKA_BOOTSTRAP_SERVERS. Its exit code becomes that of kr. If it
+    /// fails, kr lists the requests that the cluster has refused.
     #[command(
-        after_help = "Examples:\n  kr dev run -- pytest\n  kr dev run --chaos -- ./run-tests\n  kr dev run --chaos --restarts 3 -- ./process-orders"
+        after_help = "Examples:\n  kr dev run -- pytest\n  kr dev run --file kafka.yaml -- pytest\n  kr dev run --chaos -- ./run-tests\n  kr dev run --chaos --restarts 3 -- ./process-orders"
     )]
     Run(run::RunArgs),
     /// Give a test fixture a cluster that ends with the process of the tests
@@ -315,10 +316,7 @@ pub async fn run(command: DevCommand, context: &mut Context) -> Result<Exit, Cli
         selection::enter_data_directory(context);
     }
     match command {
-        DevCommand::Up(mut args) => {
-            args.name.resolve(context)?;
-            up::run(args, context).await
-        }
+        DevCommand::Up(args) => up::run_with_files(args, context).await,
         DevCommand::Down(args) => down::run(args, context).await,
         DevCommand::Status(args) => status::run(args, context).await,
         DevCommand::Env(args) => env::run(&args, context),

@@ -5,12 +5,12 @@ use kr_devcluster::{
 };
 
 use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running};
-use super::set_option::{self, Property};
 use super::shape_args::note_unused_properties;
 use super::up::register_context;
 use crate::args::ConfirmArgs;
 use crate::change::confirm::{Question, confirm};
 use crate::commands::prelude::*;
+use crate::inputs::dev_options::set_option::{self, Property};
 
 declare!("dev node add" | "dev node remove" | "dev node replace-disk", selects: DevCluster, needs: []);
 

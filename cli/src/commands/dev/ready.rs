@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use kr_devcluster::State;
 use serde::Deserialize;
 
 use crate::commands::prelude::*;
@@ -41,6 +42,16 @@ pub struct ReadyCluster {
     /// All ports that it listens on, also those of the controllers, in ascending order.
     #[serde(default)]
     pub ports: BTreeSet<u16>,
+}
+
+impl ReadyCluster {
+    /// Takes the nodes of a cluster that has changed since its start.
+    pub(super) fn update_nodes(&mut self, state: &State) {
+        self.bootstrap_servers = state.bootstrap();
+        self.advertised_servers = state.advertised_servers();
+        self.nodes = state.nodes.iter().map(|node| node.id).collect();
+        self.ports = state.ports().collect();
+    }
 }
 
 impl Item for ReadyCluster {

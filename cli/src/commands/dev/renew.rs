@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use kr_devcluster::{SecurityDir, renew_certificate};
 
 use super::clusters::{WhichArgs, existing, ready_timeout, remote_error, running};
-use super::security_args::{DefectArg, warn_of_wrong_certificate};
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::up_error;
+use crate::inputs::dev_options::security_args::{DefectArg, warn_of_wrong_certificate};
 
 declare!("dev renew", selects: DevCluster, needs: []);
 

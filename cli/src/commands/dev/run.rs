@@ -21,14 +21,14 @@ use super::clusters::ready_timeout;
 use super::env::{variables, variables_of_earlier_cluster};
 use super::foreground::DIRECTORY_DELETED;
 use super::launch::{start_for_tests, wait_until_ready};
-use super::restart;
-use super::security_args::{warn_of_access, warn_of_wrong_certificate};
-use super::set_option::warn_of_visible_secrets;
 use super::shape_args::ShapeArgs;
+use super::{declared_topics, refusals, restart};
 use crate::config::forget_dev_context;
 use crate::context::Context;
 use crate::declaration::{Names, declare};
 use crate::error::{CliError, Exit, report};
+use crate::inputs::dev_options::security_args::{warn_of_access, warn_of_wrong_certificate};
+use crate::inputs::dev_options::set_option::warn_of_visible_secrets;
 
 declare!("dev run", selects: ConfigFile, needs: []);
 
@@ -41,7 +41,7 @@ const BY_SIGNAL: RangeInclusive<u8> = 129..=159;
 
 /// Arguments of `kr dev run`.
 #[derive(Debug, Args)]
-#[command(group = clap::ArgGroup::new("users").args(["secure", "snapshot"]).multiple(true))]
+#[command(group = clap::ArgGroup::new("users").args(["secure", "snapshot", "files"]).multiple(true))]
 pub struct RunArgs {
     #[command(flatten)]
     shape: ShapeArgs,
@@ -63,10 +63,10 @@ pub struct RunArgs {
 
 /// Runs `kr dev run`. Returns the exit code of the command, or 128 plus the number of the signal that killed it.
 pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliError> {
-    warn_of_visible_secrets(&args.shape.set, context);
+    warn_of_visible_secrets(&args.shape.declarable.set, context);
     args.shape.resolve(context)?;
     let files = args.files.read(args.shape.snapshot.is_none(), context)?;
-    args.shape.keep_old_records(files.as_ref());
+    args.shape.add_files(files.as_ref())?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;
     let cluster = start_for_tests(&args.shape, &[], context).await?;
@@ -93,8 +93,9 @@ async fn with_cluster(
 ) -> Result<Exit, CliError> {
     let topics = args.shape.spec(&cluster.state().name).topics;
     wait_until_ready(cluster, &topics, ready_timeout(None, context), signals.next()).await?;
+    declared_topics::remember(cluster.cluster_dir(), &topics, files.as_ref())?;
     if let Some(files) = files {
-        files.apply_until(signals.next(), cluster.cluster_dir(), &cluster.state(), context).await?;
+        files.apply_until(signals.next(), cluster.cluster_dir(), context).await?;
     }
 
     let (program, arguments) =
@@ -103,6 +104,7 @@ async fn with_cluster(
     let mut leftovers = variables_of_earlier_cluster(context);
     leftovers.retain(|name| variables[*name].is_empty());
 
+    cluster.take_refusals().await;
     let mut chaos = args.chaos.start(cluster, context).await;
     let mut command = Command::from(user_command(program));
     command
@@ -135,6 +137,9 @@ async fn with_cluster(
     }
     if let Some(chaos) = chaos {
         chaos.finish(exit, context).await;
+    }
+    if exit != Exit::DONE {
+        Box::pin(refusals::print(cluster, context)).await;
     }
     for unused in cluster.rules().await.iter().filter(|status| status.hits == 0) {
         context.warning(format!("fault rule {} never fired: {}", unused.id, unused.rule));

@@ -4,18 +4,18 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use kr_devcluster::{
-    AdvertisedAddress, Layout, Profile, Spec, State, TopicSpec, parse_cluster_id, parse_feature_level,
-    too_few_brokers, without_effect,
+    AdvertisedAddress, Profile, RegistryChoice, Spec, State, TopicSpec, parse_cluster_id,
+    parse_feature_level, too_few_brokers, without_effect,
 };
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, split_name_and_level};
 use kr_maps::CollectMap;
 
 use super::cluster_file::ClusterFiles;
 use super::foreign_settings::{EXISTING, ForeignSettingsArgs};
-use super::registry_args::RegistryArgs;
-use super::security_args::SecurityArgs;
-use super::set_option::{self, Property};
 use crate::commands::prelude::*;
+use crate::inputs::dev_options::section::DeclaredCluster;
+use crate::inputs::dev_options::set_option::{self, Property};
+use crate::inputs::dev_options::{DeclarableArgs, NODES};
 use crate::inputs::selection::brokers::BrokerSet;
 
 /// Property that a cluster from an import or a snapshot sets to a long time, so that it keeps old records.
@@ -24,24 +24,14 @@ const RETENTION_CHECK: &str = "log.retention.check.interval.ms";
 /// Property with the default retention of topics.
 pub(super) const RETENTION: &str = "log.retention.ms";
 
-// Headings in the help.
-const NODES: &str = "Nodes and metadata";
+// Heading in the help.
 pub(super) const NETWORK: &str = "Containers and other machines";
 
 /// Nodes, addresses and settings of a cluster.
 #[derive(Clone, Debug, Default, Args)]
 pub struct ShapeArgs {
-    /// Number of brokers [default: 3]
-    #[arg(short = 'n', long, value_name = "COUNT")]
-    pub nodes: Option<u32>,
-
-    /// Number of controllers [default: 3, or 1 with fewer than 3 brokers]
-    #[arg(long, value_name = "COUNT", help_heading = NODES)]
-    pub controllers: Option<u32>,
-
-    /// Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    #[arg(long, value_enum, value_name = "LAYOUT", help_heading = NODES)]
-    pub roles: Option<RolesArg>,
+    #[command(flatten)]
+    pub declarable: DeclarableArgs,
 
     /// Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
     #[arg(long, value_name = "IDS", help_heading = NODES)]
@@ -63,13 +53,6 @@ pub struct ShapeArgs {
     #[arg(long, value_enum, value_name = "KIND", help_heading = NODES)]
     pub quorum: Option<QuorumArg>,
 
-    /// Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default:
-    /// the latest]
-    #[arg(long, value_name = "VERSION", value_parser = |text: &str| parse_feature_level(METADATA_VERSION, text))]
-    #[arg(help_heading = NODES)]
-    #[arg(add = Names::MetadataVersions)]
-    pub metadata_version: Option<i16>,
-
     /// Level of a feature in a new cluster, such as group.version=0; may be repeated
     #[arg(long = "feature", value_name = "NAME=LEVEL", value_parser = feature_level, help_heading = NODES)]
     #[arg(add = Names::Pairs(&Names::Features))]
@@ -83,11 +66,6 @@ pub struct ShapeArgs {
     /// Number of log directories of each broker [default: 1]
     #[arg(long, value_name = "COUNT", help_heading = NODES)]
     pub log_dirs: Option<u32>,
-
-    /// Rack names, assigned to the brokers in turn
-    #[arg(long, value_name = "RACK,...", value_delimiter = ',', help_heading = NODES)]
-    #[arg(add = Names::FreeText)]
-    pub racks: Vec<String>,
 
     /// Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address.
     /// Without --secure, anyone who can reach the cluster has full access
@@ -104,11 +82,6 @@ pub struct ShapeArgs {
     #[arg(long, value_enum, value_name = "PROFILE", help_heading = NODES)]
     pub profile: Option<ProfileArg>,
 
-    /// Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or
-    /// file:PATH; may be repeated
-    #[arg(long = "set", value_name = "KEY=VALUE", add = Names::Pairs(&Names::BrokerConfigs))]
-    pub set: Vec<Property>,
-
     #[command(flatten)]
     pub foreign: ForeignSettingsArgs,
 
@@ -116,19 +89,9 @@ pub struct ShapeArgs {
     #[arg(long = "topic", value_name = "NAME[:PARTITIONS[:RF]]", add = Names::FreeText)]
     pub topics: Vec<TopicSpec>,
 
-    #[command(flatten)]
-    pub registry: RegistryArgs,
-    #[command(flatten)]
-    pub security: SecurityArgs,
-}
-
-/// `--roles`
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum RolesArg {
-    /// The first nodes are both broker and controller
-    Combined,
-    /// Controllers run in nodes of their own
-    Separate,
+    /// Options of the cluster files.
+    #[arg(skip)]
+    pub of_files: Option<DeclaredCluster>,
 }
 
 /// `--quorum`
@@ -178,63 +141,81 @@ impl ShapeArgs {
                 "the options set the feature {name} to two different levels"
             )));
         }
-        set_option::resolve(&mut self.set, context)?;
-        self.set.splice(..0, self.foreign.read(context)?);
+        set_option::resolve(&mut self.declarable.set, context)?;
+        self.declarable.set.splice(..0, self.foreign.read(context)?);
         Ok(())
     }
 
-    /// Turns off the default retention if the files need that, unless the user sets one. Otherwise test data would stop loading,
-    /// or vanish, once it is a week old.
-    pub(super) fn keep_old_records(&mut self, files: Option<&ClusterFiles>) {
+    /// Takes the section `dev` of the files, and adds what their other sections need.
+    pub(super) fn add_files(&mut self, files: Option<&ClusterFiles>) -> Result<(), CliError> {
+        let Some(files) = files else { return Ok(()) };
+        self.of_files.clone_from(&files.declared);
+
+        if files.has_schemas() {
+            if self.declarable.registry.choice() == Some(RegistryChoice::Off) {
+                return Err(
+                    CliError::usage("the section schemas needs a registry").hint("omit --no-schema-registry")
+                );
+            }
+            self.of_files.as_mut().map_or(&mut self.declarable, |file| &mut file.options).registry.turn_on();
+        }
+
+        // Otherwise test data would stop loading, or vanish, once it is a week old.
         let keys = [RETENTION, "log.retention.minutes", "log.retention.hours"];
-        let has_retention = self.set.iter().any(|property| keys.contains(&property.key.as_str()));
-        if files.is_some_and(ClusterFiles::may_bring_old_records) && !has_retention {
-            self.set.push(Property { node: None, key: RETENTION.to_owned(), value: "-1".to_owned() });
+        if files.may_bring_old_records()
+            && !self.properties().any(|property| keys.contains(&property.key.as_str()))
+        {
+            self.declarable.set.push(Property {
+                node: None,
+                key: RETENTION.to_owned(),
+                value: "-1".to_owned(),
+            });
+        }
+        Ok(())
+    }
+
+    /// Returns the properties of the files, and then those of the command line.
+    fn properties(&self) -> impl Iterator<Item = &Property> {
+        self.of_files.iter().flat_map(|file| &file.options.set).chain(&self.declarable.set)
+    }
+
+    /// Adds the options of the files that a specification lacks.
+    pub(super) fn with_files(&self, spec: Spec) -> Spec {
+        match &self.of_files {
+            Some(declared) => spec.with_file(declared.file.clone(), &declared.spec()),
+            None => spec,
         }
     }
 
     fn feature_levels(&self) -> Vec<(String, i16)> {
         let quorum =
             self.quorum.map(|quorum| (KRAFT_VERSION.to_owned(), i16::from(quorum == QuorumArg::Dynamic)));
-        let version = self.metadata_version.map(|level| (METADATA_VERSION.to_owned(), level));
+        let version = self.declarable.metadata_version.map(|level| (METADATA_VERSION.to_owned(), level));
         self.features.iter().cloned().chain(quorum).chain(version).collect()
     }
 
-    /// Returns the specification of the cluster with this name.
+    /// Returns the specification that the command line gives the cluster with this name.
     pub fn spec(&self, name: &str) -> Spec {
-        let nodes = self.set.iter().filter_map(|set| set.node);
-        let spec = Spec {
-            name: name.to_owned(),
-            nodes: self.nodes,
-            controllers: self.controllers,
-            layout: self.roles.map(|roles| match roles {
-                RolesArg::Combined => Layout::Combined,
-                RolesArg::Separate => Layout::Separate,
-            }),
+        Spec {
             node_ids: sorted_ids(self.node_ids.as_ref()),
             controller_ids: sorted_ids(self.controller_ids.as_ref()),
             feature_levels: self.feature_levels().into_iter().collect_map(),
             copy_of: self.cluster_id.clone(),
             log_dirs: self.log_dirs,
-            racks: self.racks.clone(),
             listen: self.listen,
             advertise: self.advertise.clone(),
             profile: self.profile.map(|profile| match profile {
                 ProfileArg::Fast => Profile::Fast,
                 ProfileArg::Real => Profile::Real,
             }),
-            properties: set_option::of_node(&self.set, None),
-            node_properties: nodes.map(|id| (id, set_option::of_node(&self.set, Some(id)))).collect_map(),
             topics: self.topics.clone(),
-            registry: self.registry.choice(),
-            ..Spec::default()
-        };
-        self.security.applied_to(spec)
+            ..self.declarable.spec(name)
+        }
     }
 
     /// Names the settings of a started cluster that do not have the effect that the user may expect.
     pub(super) fn note_settings(&self, state: &State, context: &mut Context) {
-        note_unused_properties(&self.set, context);
+        note_unused_properties(&Vec::from_iter(self.properties().cloned()), context);
         if let Some(warning) = too_few_brokers(&state.properties, state.brokers().count()) {
             context.warning(warning);
         }

@@ -7,18 +7,23 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
 use kr_copy::archive::Archive;
 use kr_devcluster::{ClusterDir, Load, Loads, State, admin_options};
 use kr_maps::CollectMap;
+use kr_ops::apply::FilePlan;
 use kr_ops::apply::positions::{at, file_error};
 use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
+use kr_records::format::unescape;
 use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source};
 use kr_records::key_field::KeyField;
 use kr_records::recipe::Recipe;
+use kr_records::schemas::{EncoderOptions, NamedSchema, RecordEncoder, RecordField, SchemaChoice};
+use kr_registry::{Registry, Version};
 use kr_text::list::first_few;
 use kr_text::message::Level;
 use kr_wire::fetch::IsolationLevel;
@@ -52,13 +57,48 @@ fn key_field(records: &RecordFile, origin: &Origin) -> Result<Option<KeyField>, 
     parsed.map_err(|reason| file_error(origin.key("key_field").error(reason)))
 }
 
+/// Cluster to which the plan of files was applied.
+pub(super) struct Destination<'a> {
+    pub client: &'a Client,
+    pub registry: Option<Registry>,
+    pub plan: &'a FilePlan,
+}
+
+impl Destination<'_> {
+    /// Returns the subjects that the files declare for the keys and values of a topic, with the versions that they mean.
+    fn schemas(&self, topic: &str) -> impl Iterator<Item = (RecordField, String, Version)> {
+        RecordField::BOTH.into_iter().filter_map(move |field| {
+            let subject = format!("{topic}-{field}");
+            self.plan.loaded.manifest.schemas.as_ref()?.get(&subject)?;
+
+            let older = self.plan.planned.older_versions.iter().find(|older| older.subject == subject);
+            Some((field, subject, older.map_or(Version::Latest, |older| Version::Number(older.version))))
+        })
+    }
+
+    async fn encoder(&self, topic: &Arc<str>) -> Result<RecordEncoder, CliError> {
+        let mut options = EncoderOptions { registry: self.registry.clone(), ..EncoderOptions::default() };
+        if let Some(registry) = &self.registry {
+            for (field, subject, version) in self.schemas(topic) {
+                let schema = NamedSchema::of_subject(registry, &subject, version).await?;
+                options.rules[field].schema = SchemaChoice::Registered(schema);
+            }
+        }
+
+        let mut encoder = RecordEncoder::new(options);
+        encoder.prepare(topic).await.map_err(|error| CliError::failed(error.to_string()))?;
+        Ok(encoder)
+    }
+}
+
 /// Writes the records, and then commits the offsets.
 pub(super) async fn load(
-    client: &Client,
-    loaded: &Loaded,
+    destination: &Destination<'_>,
     loads: &mut Loads,
     context: &mut Context,
 ) -> Result<(), CliError> {
+    let client = destination.client;
+    let loaded = &destination.plan.loaded;
     let mut topics: BTreeMap<&str, Vec<(&RecordFile, &Origin)>> = BTreeMap::new();
     for (records, origin) in loaded.manifest.records.iter().zip(&loaded.record_origins) {
         topics.entry(&records.topic).or_default().push((records, origin));
@@ -72,7 +112,7 @@ pub(super) async fn load(
             return Err(CliError::failed(incomplete(name)).hint(recovery_hint(name)));
         }
         if never_had_records(client, &topic).await? {
-            load_topic(client, &topic, &files, loads, context).await?;
+            load_topic(destination, &topic, &files, loads, context).await?;
         } else {
             skipped.extend(files.iter().map(|(records, _)| records.path.display().to_string()));
         }
@@ -97,24 +137,23 @@ pub(super) async fn load(
 
 /// Writes all record files of a topic.
 async fn load_topic(
-    client: &Client,
+    destination: &Destination<'_>,
     topic: &Topic,
     files: &[(&RecordFile, &Origin)],
     loads: &mut Loads,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    for (records, origin) in
-        files.iter().filter(|(records, _)| records.is_json || records.key_field.is_some())
-    {
-        check_json(records, key_field(records, origin)?).await.map_err(|error| at(error, origin))?;
+    for (records, origin) in files {
+        let key_field = key_field(records, origin)?;
+        check_records(destination, records, key_field).await.map_err(|error| at(error, origin))?;
     }
 
     let load = load_of(topic);
     loads.begin(&load).map_err(up_error)?;
     for (records, origin) in files {
-        if let Err(error) = write_records(client, records, context).await {
+        if let Err(error) = write_records(destination, records, context).await {
             // If the offsets cannot be read, the load counts as interrupted.
-            if never_had_records(client, topic).await.unwrap_or(false) {
+            if never_had_records(destination.client, topic).await.unwrap_or(false) {
                 loads.end(&load).map_err(up_error)?;
             }
             return Err(at(error, origin));
@@ -123,18 +162,42 @@ async fn load_topic(
     loads.end(&load).map_err(up_error)
 }
 
-/// Fails if a file of JSON has a part that is no record.
-async fn check_json(records: &RecordFile, key_field: Option<KeyField>) -> Result<(), CliError> {
+/// Fails if a file of JSON has a part that is no record, or that does not fit its schema.
+async fn check_records(
+    destination: &Destination<'_>,
+    records: &RecordFile,
+    key_field: Option<KeyField>,
+) -> Result<(), CliError> {
+    let encoded = Vec::from_iter(destination.schemas(&records.topic).map(|(field, ..)| field));
+    if !records.is_json && key_field.is_none() && encoded.is_empty() {
+        return Ok(());
+    }
+
+    let topic = Arc::from(records.topic.as_str());
+    let mut encoder = destination.encoder(&topic).await?;
+    let encodes_values = encoded.contains(&RecordField::Value);
+    let json_layout = match encodes_values {
+        _ if records.key_delimiter.is_some() => JsonLayout::Lines,
+        _ if records.is_json || encoder.refuses_arrays(&topic) => JsonLayout::ValuesAndArrays,
+        true => JsonLayout::Values,
+        false => JsonLayout::Documents,
+    };
+    let key_delimiter =
+        records.key_delimiter.as_deref().map(unescape).transpose().map_err(CliError::usage)?;
+
+    let is_json = records.is_json;
     let recipe = Recipe {
-        topic: Some(records.topic.as_str().into()),
-        is_json: records.is_json,
+        topic: Some(topic),
+        is_json,
         key_field,
-        json_layout: if records.is_json { JsonLayout::ValuesAndArrays } else { JsonLayout::Documents },
+        key_delimiter,
+        encodes_values,
+        json_layout,
         ..Recipe::default()
     };
     let rules = InputRules { cut: Cut::Delimiter(b"\n".to_vec()), recipe, keeps_raw: false };
     let inputs = Inputs::read(vec![Source::File(records.path.clone())], rules, Box::new(|| LONGEST_BYTES));
-    match inputs.first_invalid().await {
+    match inputs.first_invalid(&mut encoder).await {
         Ok(None) => Ok(()),
         Ok(Some((origin, reason))) => Err(CliError::failed(format!("{origin}: {reason}"))),
         Err(error) => Err(CliError::failed(error.to_string()).caused_by(error.source)),
@@ -150,7 +213,7 @@ fn incomplete(topic: &str) -> String {
 }
 
 fn recovery_hint(topic: &str) -> String {
-    format!("stop the cluster and add --fresh; or run it without --file, and then `kr topic delete {topic}`")
+    format!("add --fresh; or run the cluster without --file, and then `kr topic delete {topic}`")
 }
 
 /// Warns of topics and archives that lack records, for a start that has no files to load.
@@ -225,18 +288,26 @@ async fn resolve(
 }
 
 /// Writes a record file with `kr produce`.
-async fn write_records(client: &Client, records: &RecordFile, context: &mut Context) -> Result<(), CliError> {
+async fn write_records(
+    destination: &Destination<'_>,
+    records: &RecordFile,
+    context: &mut Context,
+) -> Result<(), CliError> {
     let mut words: Vec<OsString> = vec!["kr".into(), "produce".into()];
     words.extend(records.is_json.then(|| OsString::from("--json")));
     words.extend(
         records.key_delimiter.as_ref().map(|delimiter| OsString::from(format!("--key-delim={delimiter}"))),
     );
     words.extend(records.key_field.as_ref().map(|path| OsString::from(format!("--key-field={path}"))));
+    let schemas = destination.schemas(&records.topic);
+    words.extend(
+        schemas.map(|(field, subject, version)| format!("--{field}-schema={subject}@{version}").into()),
+    );
     words.extend([OsString::from("--"), records.topic.clone().into(), records.path.clone().into()]);
 
     // The current context may be that of another cluster, and its rules do not apply to this one.
     let config = context.config.without_rules();
-    match run_nested(words, (config, Some(client.options().clone())), context).await? {
+    match run_nested(words, (config, Some(destination)), context).await? {
         Exit::DONE => Ok(()),
         _ => Err(CliError::failed(format!("cannot write all records of {}", records.path.display()))),
     }
@@ -378,7 +449,7 @@ async fn copy_archive(
 /// Runs a command in this process, and prints only its warnings and errors.
 async fn run_nested(
     words: Vec<OsString>,
-    (config, options): (Config, Option<kr_client::Options>),
+    (config, destination): (Config, Option<&Destination<'_>>),
     context: &mut Context,
 ) -> Result<Exit, CliError> {
     let messages = CapturedOutput::default();
@@ -394,7 +465,10 @@ async fn run_nested(
     };
     let global = GlobalArgs { quiet: true, ..GlobalArgs::default() };
     let mut inner = Context::new(context.program, global, config, context.environment.clone(), io);
-    inner.connections.known_options = options;
+    if let Some(destination) = destination {
+        inner.connections.known_options = Some(destination.client.options().clone());
+        inner.use_registry(destination.registry.clone());
+    }
     // `kr dev` handles signals itself.
     crate::process::signals::stop_handling();
     inner.ui.collected = Some(Vec::new());

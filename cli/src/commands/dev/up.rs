@@ -15,8 +15,7 @@ use super::foreign_settings::EXISTING;
 use super::launch::{Launch, abandon, note_deletion, serve, start};
 use super::other_target::report_other_target;
 use super::ready::ReadyCluster;
-use super::security_args::{warn_of_access, warn_of_wrong_certificate};
-use super::set_option::warn_of_visible_secrets;
+use super::selection::selected_cluster;
 use super::shape_args::{NETWORK, ShapeArgs};
 use super::status::warn_of_offline_partitions;
 use super::test_data::warn_of_unfinished_loads;
@@ -25,6 +24,8 @@ use crate::config::dev_context::DevConnection;
 use crate::config::register_dev_context;
 use crate::context::dev_clusters::{remove_leftovers, up_error};
 use crate::declaration::EverydayOptions;
+use crate::inputs::dev_options::security_args::{warn_of_access, warn_of_wrong_certificate};
+use crate::inputs::dev_options::set_option::warn_of_visible_secrets;
 use crate::output::json;
 
 declare!("dev up", selects: DevCluster, needs: []);
@@ -74,7 +75,7 @@ pub struct UpArgs {
     #[arg(long)]
     pub ephemeral: bool,
 
-    /// Delete the data of an earlier cluster with this name first
+    /// Delete the data of the cluster with this name first, even if it runs; its nodes, ports and settings stay
     #[arg(long)]
     pub fresh: bool,
 
@@ -94,7 +95,7 @@ pub struct UpArgs {
 impl UpArgs {
     /// Returns the request for the process that runs the cluster.
     fn launch(&self) -> Launch {
-        let spec = Spec {
+        let of_line = Spec {
             port: self.port,
             ephemeral: self.ephemeral,
             // The supervisor of a detached cluster runs in another directory.
@@ -103,7 +104,7 @@ impl UpArgs {
             ..self.shape.spec(self.name.as_str())
         };
         Launch {
-            spec,
+            spec: self.shape.with_files(of_line),
             snapshot: self.shape.snapshot.clone(),
             snapshot_root: None,
             ready_timeout: self.wait.flatten().unwrap_or(READY_TIMEOUT),
@@ -112,28 +113,58 @@ impl UpArgs {
     }
 }
 
-/// Runs `kr dev up`. With `-d`, or if another process runs the cluster, returns when it is ready. Otherwise serves it until
-/// it is stopped.
-pub async fn run(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+/// Runs `kr dev up`: reads its files, which may name the cluster, and starts that.
+pub async fn run_with_files(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+    let began = Instant::now();
+    let is_on_line = selected_cluster(args.name.name.as_deref(), context)?.is_some();
+    let mut files = args.files.read(false, context)?;
+
+    // A variable may be left over from another project.
+    let declared_name = files.as_ref().and_then(|files| files.declared.as_ref()?.name.clone());
+    if !is_on_line && declared_name.is_some() {
+        args.name.name = declared_name;
+    }
+    args.name.resolve(context)?;
+
+    if let Some(files) = &mut files {
+        if args.container && files.declared.is_some() {
+            return Err(CliError::usage(
+                "--container takes its settings from the image, and not from the section dev",
+            ));
+        }
+        // A cluster that starts from a snapshot is not new.
+        if args.shape.snapshot.is_none() {
+            files.prepare_for(args.name.as_str(), args.fresh, context)?;
+        }
+    }
+    start_and_announce(args, files, began, context).await
+}
+
+/// Like [`run_with_files`], for a cluster that has its name and no files.
+pub async fn run(args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
+    start_and_announce(args, None, Instant::now(), context).await
+}
+
+/// With `-d`, or if another process runs the cluster, returns when it is ready. Otherwise serves it until it is stopped.
+async fn start_and_announce(
+    mut args: UpArgs,
+    files: Option<ClusterFiles>,
+    began: Instant,
+    context: &mut Context,
+) -> Result<Exit, CliError> {
     if args.ready_fd.is_some() {
         crate::error::require_unix("--ready-fd", "`kr dev up -d -o json` returns when the cluster is ready")?;
     }
-    let began = Instant::now();
     // `args.launch()` reads the resolved timeout from here.
     args.wait = Some(Some(ready_timeout(args.wait.flatten(), context)));
     if !args.detach {
-        warn_of_visible_secrets(&args.shape.set, context);
+        warn_of_visible_secrets(&args.shape.declarable.set, context);
     }
 
     let container =
         if args.container { Some(container::read(&mut args.shape.foreign, context)?) } else { None };
     args.shape.resolve(context)?;
-    let files = match args.shape.snapshot {
-        // A cluster that starts from a snapshot is not new.
-        Some(_) => args.files.read(false, context)?,
-        None => args.files.read_for(args.name.as_str(), args.fresh, context)?,
-    };
-    args.shape.keep_old_records(files.as_ref());
+    args.shape.add_files(files.as_ref())?;
     let mut launch = Launch { snapshot_root: context.snapshot_root.clone(), ..args.launch() };
     if args.fresh {
         launch.spec.fresh = Some(args.name.naming(context)?);
@@ -159,8 +190,7 @@ async fn run_detached(
 ) -> Result<Exit, CliError> {
     let mut ready = detach::start_supervisor(launch, context, began).await?;
     if let Some(files) = files {
-        let stops_on_failure = !ready.already_running;
-        ready.users = files.apply_to(&ready.name, stops_on_failure, context).await?;
+        files.apply_to(&mut ready, &launch.spec, None, context).await?;
         ready.ready_ms = began.elapsed().as_millis() as u64;
     }
     announce(ready, args, context).await
@@ -183,15 +213,7 @@ async fn run_in_foreground(
     // `cluster` is `None` if another process runs it.
     let (mut ready, cluster) = started?;
     if let Some(files) = files {
-        // After a failure, a cluster of this process is crashed below, and one of another process keeps running.
-        let stops_on_failure = false;
-        let users = files.apply_to(&ready.name, stops_on_failure, context).await;
-        if users.is_err()
-            && let Some(cluster) = &cluster
-        {
-            cluster.crash().await;
-        }
-        ready.users = users?;
+        files.apply_to(&mut ready, &launch.spec, cluster.as_ref(), context).await?;
         ready.ready_ms = began.elapsed().as_millis() as u64;
     }
 
@@ -226,7 +248,8 @@ async fn announce(mut ready: ReadyCluster, args: &UpArgs, context: &mut Context)
     if args.container {
         container::print_ready_lines(&state, context)?;
     }
-    report_other_target(&ready, args.name.name.is_some(), context);
+    let is_of_file = args.shape.of_files.as_ref().is_some_and(|declared| declared.name == args.name.name);
+    report_other_target(&ready, args.name.name.is_some() && !is_of_file, context);
     // Another process may stop the cluster as soon as it is announced.
     if let Ok(remote) = running(context, &ready.name)
         && let Ok(status) = remote.status().await

@@ -19,6 +19,9 @@ pub(super) async fn compare(
     if args.prune {
         return Err(CliError::usage("--prune applies only to files"));
     }
+    if args.section.contains(&Section::Schemas) {
+        return Err(CliError::usage("--section schemas applies only to files"));
+    }
     if context.global.selects_cluster() {
         return Err(CliError::usage(
             "-b, -c, -X and the other connection options do not apply to two clusters",

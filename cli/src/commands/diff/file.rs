@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use kr_ops::apply::{FilePlan, StepInputs, unreviewed_row};
+use kr_ops::apply::{FilePlan, StepInputs, notes_of_older_versions, unreviewed_row};
 use kr_ops::change::Password;
 use kr_ops::diff::ClusterDifference;
 use kr_ops::diff::compared_cluster::Section;
@@ -112,16 +112,13 @@ async fn describe(plan: &mut FilePlan, context: &mut Context) -> ChangeSummary {
     summary.rows.extend(unpruned.iter().map(|change| unreviewed_row(change, Some("needs --prune"))));
     summary.rows.extend(impossible.iter().map(|it| unreviewed_row(&it.change, Some("impossible"))));
     if !kept.is_empty() {
-        let name = |change: &Change| {
-            change
-                .difference()
-                .key
-                .map_or(change.object().to_string(), |key| format!("{key} of {}", change.object()))
-        };
-        let names =
-            first_few(kept.iter().map(name), if context.wants_details() { kept.len() } else { KEPT_NAMED });
+        let names = first_few(
+            kept.iter().map(Change::label),
+            if context.wants_details() { kept.len() } else { KEPT_NAMED },
+        );
         summary.remarks.push(Level::Note.message(format!("not in the files, and kept: {names}")));
     }
+    summary.remarks.extend(notes_of_older_versions(&plan.planned).map(|note| Level::Note.message(note)));
     if plan.is_unvalidated() {
         summary.remarks.push(Level::Note.message("the server has not validated the changes"));
     }

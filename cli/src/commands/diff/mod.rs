@@ -139,10 +139,11 @@ fn section_parser() -> impl TypedValueParser<Value = Section> {
         Section::Users => "Users with SCRAM mechanisms and iterations",
         Section::Groups => "Groups and their types",
         Section::Features => "Finalized feature levels",
+        Section::Schemas => "Schemas and compatibility levels of a file",
     };
-    let values = Section::ALL.map(|section| PossibleValue::new(section.name()).help(help(section)));
-    PossibleValuesParser::new(values)
-        .try_map(|name| Section::ALL.into_iter().find(|section| section.name() == name).ok_or(name))
+    let all = || Section::ALL.into_iter().chain([Section::Schemas]);
+    PossibleValuesParser::new(all().map(|section| PossibleValue::new(section.name()).help(help(section))))
+        .try_map(move |name| all().find(|section| section.name() == name).ok_or(name))
 }
 
 /// Runs `kr diff`.

@@ -1,10 +1,11 @@
-//! `kr export`: prints the topics, ACLs, quotas and users of a cluster as a cluster file.
+//! `kr export`: prints the topics, ACLs, quotas, users and schemas of a cluster as a cluster file.
 //!
 //! The file declares as its scope what was asked for, except for the internal topics of applications.
 
 use kr_client::admin::Listing;
 use kr_kafka::topic_name;
 use kr_ops::export::{Export, read};
+use kr_ops::export_schemas::add_schemas;
 use kr_ops::manifest::{Scope, Section, Selector, write};
 use kr_ops::topic::lookup::missing_topics;
 use kr_text::list::{first_few, first_lines};
@@ -22,6 +23,7 @@ const EXAMPLES: &str = "\
 Examples:
   kr export > cluster.yaml
   kr export --section topics,acls
+  kr export --section schemas
   kr export billing. --prefix --user 'billing-*' > billing.yaml";
 
 /// Maximum number of failures that are printed. The configs of every topic may be denied.
@@ -31,6 +33,7 @@ const FAILURES_MAX: usize = 10;
 #[derive(Debug, Args)]
 #[command(after_help = EXAMPLES)]
 #[command(mut_arg("names", |names| names.help("Only export these topics and their ACLs; `-` reads them from standard input")))]
+#[command(mut_arg("sections", |sections| sections.help("Only these sections, separated by commas [default: all but schemas]")))]
 pub struct ExportArgs {
     #[command(flatten)]
     sections: SectionArgs,
@@ -127,19 +130,38 @@ pub async fn run(args: &ExportArgs, context: &mut Context) -> Result<Exit, CliEr
         return Ok(Exit::DONE);
     }
     let scope = args.scope(&topics);
-    if scope.included.is_empty() {
+    let wants_schemas = !args.sections.is_default()
+        && args.sections.contains(Section::Schemas)
+        && (args.users.is_empty() || !topics.is_empty());
+    if scope.included.is_empty() && !wants_schemas {
         return Err(CliError::usage(
             "nothing to export: the topics and users do not apply to the selected sections",
         ));
     }
 
+    let mut export = Export::default();
+    if !scope.included.is_empty() {
+        export = read_brokers(args, scope, &topics, context).await?;
+    }
+    if wants_schemas {
+        add_schemas(&mut export, &context.required_registry()?, &topics).await?;
+    }
+    print(export, args, context)
+}
+
+async fn read_brokers(
+    args: &ExportArgs,
+    scope: Scope,
+    topics: &[String],
+    context: &mut Context,
+) -> Result<Export, CliError> {
     let client = context.client_to_change().await?;
     let mut export = read(&client, scope, args.optional_section()).await;
     if let Some(exported) = export.manifest.topics.as_ref().filter(|_| !args.topics.is_pattern()) {
         let others = topics.iter().filter(|name| !exported.contains_key(*name)).map(String::as_str);
         export.failures.extend(missing_topics(&client, &Vec::from_iter(others), []).await?);
     }
-    print(export, args, context)
+    Ok(export)
 }
 
 /// Prints the file, and then what it lacks.

@@ -1,15 +1,14 @@
 //! `kr schema diff`: compares the texts of two schemas and of their imports. Layout and comments do not count.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use kr_maps::CollectMap;
+use kr_ops::schema_diff::{comparable_text, laid_out, unified};
 use kr_records::schemas::SchemaName;
 use kr_registry::{Deleted, Version};
 use kr_schema::{Import, Schema};
-use similar::TextDiff;
 
-use super::source::{FileArgs, LoadedSchema, Origin, laid_out};
+use super::source::{FileArgs, LoadedSchema, Origin};
 use crate::commands::prelude::*;
 
 declare!("schema diff", selects: Cluster, needs: []);
@@ -19,9 +18,6 @@ Examples:
   kr schema diff orders-value
   kr schema diff orders-value@1 orders-value@3
   kr schema diff orders-value order.avsc";
-
-/// Time after which the search for the shortest diff ends with a longer one.
-const SEARCH_LIMIT: Duration = Duration::from_secs(2);
 
 /// Arguments of `kr schema diff`.
 #[derive(Debug, Args)]
@@ -97,11 +93,7 @@ pub async fn run(args: &DiffArgs, context: &mut Context) -> Result<Exit, CliErro
             old: old.label.clone(),
             new: new.label.clone(),
             import: import.clone(),
-            diff: TextDiff::configure()
-                .timeout(SEARCH_LIMIT)
-                .diff_lines(before, after)
-                .unified_diff()
-                .to_string(),
+            diff: unified(before, after),
         })
     };
     let names: BTreeSet<&Option<String>> = old_texts.keys().chain(new_texts.keys()).collect();
@@ -129,8 +121,10 @@ fn texts((schema, imports): (std::sync::Arc<Schema>, Vec<Import>)) -> BTreeMap<O
     let of_import = |Import { name, text }: &Import| {
         let others: Vec<Import> = imports.iter().filter(|other| other.name != *name).cloned().collect();
         let parsed = Schema::parse(format, text, &others);
-        (Some(name.clone()), parsed.map_or_else(|_| text.clone(), |parsed| parsed.normalized_text()))
+        (
+            Some(name.clone()),
+            parsed.map_or_else(|_| laid_out(format, text) + "\n", |parsed| comparable_text(&parsed)),
+        )
     };
-    let all = imports.iter().map(of_import).chain([(None, schema.normalized_text())]);
-    all.map(|(name, text)| (name, laid_out(format, &text) + "\n")).collect_map()
+    imports.iter().map(of_import).chain([(None, comparable_text(&schema))]).collect_map()
 }

@@ -1,10 +1,11 @@
 //! `kr schema show`: shows a schema with its subject, id and references.
 
+use kr_ops::schema_diff::laid_out;
 use kr_records::schemas::SchemaName;
 use kr_registry::{Deleted, Version, VersionName};
 use kr_schema::SchemaId;
 
-use super::source::{FileArgs, LoadedSchema, Origin, laid_out};
+use super::source::{FileArgs, LoadedSchema, Origin};
 use crate::commands::prelude::*;
 use crate::output::Format;
 

@@ -9,7 +9,6 @@ use kr_registry::files::{FileError, Loader, LocalSchema};
 use kr_registry::{Deleted, ErrorKind, GivenReferences, Registry, SchemaSource, SubjectVersion, Version};
 use kr_schema::{Format, Import, Reference, Schema, SchemaError, SchemaId};
 use kr_text::spelling::nearest;
-use serde_json::Value;
 
 use crate::commands::prelude::*;
 
@@ -248,13 +247,4 @@ pub async fn similar_subject(registry: &Registry, subject: &str) -> Option<Strin
         subjects.iter().map(String::as_str).find(|name| name.strip_suffix("-value") == Some(subject));
     let near = of_topic.or_else(|| nearest(subject, subjects.iter().map(String::as_str)))?;
     Some(format!("did you mean \"{near}\"?"))
-}
-
-/// Returns the text of a schema in lines. Registries store JSON in a single one.
-pub fn laid_out(format: Format, text: &str) -> String {
-    let is_compact = format != Format::Protobuf && !text.trim().contains('\n');
-    if is_compact && let Ok(json) = serde_json::from_str::<Value>(text) {
-        return format!("{json:#}");
-    }
-    text.trim_end().to_owned()
 }

@@ -149,9 +149,29 @@ async fn plan(
     undo: &UndoData,
     context: &mut Context,
 ) -> Result<(PlannedUndo, Intent), CliError> {
-    if let UndoData::Registry { urls, changes } = undo {
-        return PlannedUndo::of_registry(&select_registry(entry, urls, context)?, entry, changes).await;
-    }
+    let Some(UndoData::Registry { urls, changes }) =
+        undo.parts().iter().find(|part| matches!(part, UndoData::Registry { .. }))
+    else {
+        return plan_without_registry(args, entry, undo, context).await;
+    };
+
+    let has_other_parts = undo.parts().len() > 1;
+    let of_brokers =
+        if has_other_parts { Some(plan_without_registry(args, entry, undo, context).await?) } else { None };
+    let of_registry =
+        PlannedUndo::of_registry(&select_registry(entry, urls, context)?, entry, changes).await?;
+    Ok(match of_brokers {
+        Some(of_brokers) => PlannedUndo::join(of_brokers, of_registry),
+        None => of_registry,
+    })
+}
+
+async fn plan_without_registry(
+    args: &UndoArgs,
+    entry: &JournalEntry,
+    undo: &UndoData,
+    context: &mut Context,
+) -> Result<(PlannedUndo, Intent), CliError> {
     if let UndoData::Connectors { urls, changes } = undo {
         let connect = select_workers(entry, urls, context)?;
         // A port forward can give other workers the same address.

@@ -8,7 +8,7 @@ use std::path::Path;
 use clap::Args;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use kr_ops::apply::positions::{POSITIONS_MAX, file_error};
-use kr_ops::manifest::{FileError, Folder, Loaded, Object, Section, Source, TEXT_BYTES_MAX};
+use kr_ops::manifest::{FileError, Folder, Loaded, Object, Section, Source, TEXT_BYTES_MAX, schemas};
 use kr_text::count::counted;
 use kr_text::interpolation::Interpolator;
 
@@ -66,6 +66,7 @@ pub fn load_to_copy(
     let mut loaded = read(paths, variables, context)?;
     loaded.skip_internal_topics();
     print_omissions(&loaded, context);
+    require_none(schemas::mistakes(&loaded), context)?;
     Ok(loaded)
 }
 
@@ -193,6 +194,7 @@ pub fn load_sections(
 ) -> Result<Loaded, CliError> {
     let mut loaded = read(paths, variables, context)?;
     select_sections(&mut loaded, is_selected, prunes, context)?;
+    require_none(schemas::mistakes(&loaded), context)?;
     Ok(loaded)
 }
 
@@ -246,7 +248,8 @@ fn keep_sections(loaded: &mut Loaded, is_selected: impl Fn(Section) -> bool) -> 
     let is_present = |section| {
         manifest.has(section) || (section == Section::Users && has_unmanaged_users && is_selected(section))
     };
-    if !Section::ALL.into_iter().any(is_present) {
+    let describes_cluster = loaded.dev.is_some() && Section::ALL.into_iter().all(&is_selected);
+    if !describes_cluster && !Section::ALL.into_iter().any(is_present) {
         let selected: Vec<&str> =
             Section::ALL.into_iter().filter(|s| is_selected(*s)).map(Section::name).collect();
         return Err(CliError::usage(format!(
@@ -258,8 +261,13 @@ fn keep_sections(loaded: &mut Loaded, is_selected: impl Fn(Section) -> bool) -> 
     Ok(())
 }
 
+/// Fails if there are mistakes.
+pub fn require_none(mistakes: Vec<FileError>, context: &mut Context) -> Result<(), CliError> {
+    if mistakes.is_empty() { Ok(()) } else { Err(report(mistakes, context)) }
+}
+
 /// Returns the error of the command. If there are several mistakes, they are printed first.
-fn report(errors: Vec<FileError>, context: &mut Context) -> CliError {
+pub fn report(errors: Vec<FileError>, context: &mut Context) -> CliError {
     let errors = match <[FileError; 1]>::try_from(errors) {
         Ok([error]) => return file_error(error),
         Err(errors) => errors,

@@ -53,6 +53,8 @@ struct Case {
     file: Value,
     env_file: String,
     prunes: bool,
+    /// True if the file states a shorter retention, which `kr dev` does not apply.
+    states_loss: bool,
     stops: BTreeSet<Stop>,
 }
 
@@ -126,6 +128,7 @@ impl Case {
         if deletes(&after) && (is_shorter || !deletes(&before)) {
             self.stops.insert(Stop::UnstatedLoss);
         }
+        self.states_loss |= deletes(&after) && kept_ms(&after) < kept_ms(&before) && states_retention;
 
         for (settings, configs) in [(&mut self.before, before), (&mut self.after, after)] {
             settings.extend(configs.into_iter().map(|(key, value)| ((name.clone(), key.to_owned()), value)));
@@ -238,7 +241,12 @@ fn check_views(user: &User, case: &Case) {
 
 fn check_dev_up(user: &User, case: &Case) {
     let output = user.kr_with(&[], "dev up -d --name twin --file c.json --env-file c.env");
-    match case.stops.first().map(|stop| stop.symptoms()) {
+    match case
+        .stops
+        .first()
+        .map(|stop| stop.symptoms())
+        .or(case.states_loss.then_some((6, "would delete records")))
+    {
         Some((exit, error)) => {
             assert!(output.status.code() == Some(exit) && page(&output).contains(error), "{output:?}");
         }
@@ -273,7 +281,10 @@ fn every_view_of_a_file_changes_only_what_is_written() {
         if !case.prunes {
             case.prepare(&user, "twin");
             check_dev_up(&user, &case);
-            assert_eq!(read_settings(&user, "twin", seed), *expected);
+            assert_eq!(
+                read_settings(&user, "twin", seed),
+                *if case.states_loss { &case.before } else { expected }
+            );
         }
     }
 }

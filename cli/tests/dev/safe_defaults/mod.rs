@@ -3,11 +3,14 @@
 use super::User;
 use super::findings::{entries, shell};
 
-const CASES: &str = include_str!("cases.txt");
-
 fn play(scene: &str) {
+    play_scene(include_str!("cases.txt"), scene);
+}
+
+/// Runs the lines of a scene, and compares their exit codes.
+pub(super) fn play_scene(cases: &'static str, scene: &str) {
     let user = User::new();
-    let lines = Vec::from_iter(entries(CASES, scene));
+    let lines = Vec::from_iter(entries(cases, scene));
     assert!(!lines.is_empty(), "there is no scene {scene}");
 
     for (code, line) in lines {

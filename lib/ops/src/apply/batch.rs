@@ -65,8 +65,9 @@ pub async fn batches(client: &Client, changes: &[Change]) -> Result<Vec<Batch>, 
 
     let mut batches = Vec::new();
     for (SendPosition { stage, follows_moves, .. }, changes) in by_position {
-        // The configs of a topic change atomically only within one request. Moves are planned together.
-        let is_indivisible = matches!(stage, Stage::Configs | Stage::Replicas);
+        // The configs of a topic change atomically only within one request. Moves are planned together, and schemas refer
+        // to earlier ones.
+        let is_indivisible = matches!(stage, Stage::Configs | Stage::Replicas | Stage::Schemas);
         let size = if is_indivisible { changes.len() } else { CHANGES_PER_REQUEST };
         batches.extend(changes.chunks(size).map(|chunk| Batch {
             stage,
@@ -144,6 +145,7 @@ pub fn results<'a>(batches: &'a [Batch], sent: &mut Sent) -> (Vec<&'a Change>, V
         let object = match target {
             Target::Acl(acl) => Object::Acl(acl),
             Target::User(name) => Object::User(name),
+            Target::Named(subject) => Object::Subject(subject),
             Target::Quota(entity) => Object::Quota(entity),
             Target::Configs(target) => Object::Topic(target.resource().1),
             Target::Partition(partition) => Object::Topic(partition.topic.to_string()),

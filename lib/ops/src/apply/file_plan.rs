@@ -5,12 +5,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_client::Client;
+use kr_registry::Registry;
 
 use super::batch::{self, Batch};
 use super::intent::{self, StepInputs};
 use super::positions::located;
 use super::saved::SavedPlan;
-use super::{mistakes, replicas};
+use super::{mistakes, new_versions, replicas, subjects};
 use crate::change::{self, Intent};
 use crate::cluster_state::read_to_compare;
 use crate::error::{Kind, OpsError};
@@ -33,6 +34,7 @@ pub struct FilePlan {
     pub unread: Vec<Failure>,
     /// Topics whose replicas a saved plan sets, even if they need no more change.
     saved_topics: Option<BTreeMap<String, Topic>>,
+    registry: Option<Registry>,
     accepted: Option<BTreeSet<String>>,
     batches: Vec<Batch>,
     rejected: Vec<(Object, Failure)>,
@@ -40,25 +42,45 @@ pub struct FilePlan {
 }
 
 impl FilePlan {
-    /// Reads the cluster, and compares it with files.
-    pub async fn of_files(client: &Client, loaded: Loaded, options: PlanOptions<'_>) -> Self {
-        let (cluster, unread) = read_to_compare(client, &loaded.manifest, options).await;
-        let planned = plan(&loaded.manifest, &cluster, options);
-        Self { loaded, cluster: cluster.content, planned, unread, ..Self::default() }
+    /// Reads the cluster, and compares it with files. Those with schemas need its registry.
+    pub async fn of_files(
+        client: &Client,
+        registry: Option<Registry>,
+        loaded: Loaded,
+        options: PlanOptions<'_>,
+    ) -> Self {
+        let (cluster, mut unread) = read_to_compare(client, &loaded.manifest, options).await;
+        let mut planned = plan(&loaded.manifest, &cluster, options);
+        if let Some(registry) = &registry {
+            unread.extend(Box::pin(subjects::plan(registry, &loaded, &mut planned)).await);
+        } else if loaded.manifest.has_schemas() {
+            unread.push(Failure::new(
+                "NO_REGISTRY",
+                "schemas",
+                "the files have schemas, but there is no schema registry",
+            ));
+        }
+        Self { loaded, cluster: cluster.content, planned, unread, registry, ..Self::default() }
     }
 
     /// Returns the part of a saved plan that is still due. Fails if the plan no longer fits the cluster.
     pub async fn of_saved(
         client: &Client,
+        registry: Option<Registry>,
         saved: &SavedPlan,
         cluster_id: Option<&str>,
     ) -> Result<Self, OpsError> {
         let (cluster, unread) = saved.read(client, cluster_id).await?;
-        let changes = if unread.is_empty() { saved.due(client, &cluster).await? } else { Vec::new() };
+        let changes = if unread.is_empty() {
+            saved.due(client, registry.as_ref(), &cluster).await?
+        } else {
+            Vec::new()
+        };
         Ok(Self {
             cluster,
             planned: ChangePlan { changes, ..ChangePlan::default() },
             unread,
+            registry,
             saved_topics: Some(replicas::wanted_by(&saved.changes)),
             accepted: Some(saved.consequences.clone()),
             ..Self::default()
@@ -86,7 +108,14 @@ impl FilePlan {
         }
 
         self.batches = batch::batches(client, &self.planned.changes).await?;
-        let steps = intent::of(client, &self.batches, &self.cluster, &inputs, observer).await?;
+        let versions = match &self.registry {
+            Some(registry) => Box::pin(new_versions::check(registry, &self.planned.changes)).await?,
+            None => Default::default(),
+        };
+        self.is_unvalidated |= versions.is_incomplete;
+
+        let steps =
+            intent::of(client, &self.batches, &self.cluster, &versions.diffs, &inputs, observer).await?;
         let mut checked = validate(client, &steps).await;
         if inputs.only_compares && is_denied(&checked) {
             checked = Ok(check_offline(client, &steps).await);
@@ -94,7 +123,7 @@ impl FilePlan {
         }
         self.is_unvalidated |=
             steps.changes.iter().any(change::Change::has_validation) && !client.can_validate().await?;
-        self.rejected = batch::results(&self.batches, &mut checked?).1;
+        self.rejected = [versions.rejected, batch::results(&self.batches, &mut checked?).1].concat();
 
         let unlikely_names = mistakes::unlikely_names(&self.planned, &self.cluster);
         Ok(Intent {

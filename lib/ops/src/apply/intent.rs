@@ -9,7 +9,9 @@ use kr_maps::CollectMap;
 use super::batch::Batch;
 use super::replicas;
 use crate::acl::right::Right;
-use crate::change::{self, Intent, NewCredential, PartitionIncrease, Password, ReplicaMoves, Source};
+use crate::change::{
+    self, CompatibilityLevel, Intent, NewCredential, PartitionIncrease, Password, ReplicaMoves, Source,
+};
 use crate::edit::edits;
 use crate::error::OpsError;
 use crate::manifest::plan::{Change, Stage};
@@ -43,6 +45,7 @@ pub async fn of(
     client: &Client,
     batches: &[Batch],
     cluster: &Manifest,
+    schema_diffs: &BTreeMap<String, String>,
     &StepInputs { throttle, earlier_runs, password, workers, .. }: &StepInputs<'_>,
     observer: &mut dyn Observer,
 ) -> Result<Intent, OpsError> {
@@ -72,7 +75,7 @@ pub async fn of(
                 let names: Vec<&str> = names.iter().map(String::as_str).collect();
                 change::Change::DeleteTopics(existing_with_usage(client, workers, &names).await?)
             }
-            _ => step(batch, cluster, password),
+            _ => step(batch, cluster, schema_diffs, password),
         });
     }
     Ok(Intent {
@@ -96,7 +99,14 @@ fn grown(batches: &[Batch]) -> BTreeMap<String, (i32, usize)> {
 }
 
 /// Returns the step of a batch whose changes contain all that the review needs.
-fn step(batch: &Batch, cluster: &Manifest, password: &dyn Fn(&str) -> Password) -> change::Change {
+fn step(
+    batch: &Batch,
+    cluster: &Manifest,
+    schema_diffs: &BTreeMap<String, String>,
+    password: &dyn Fn(&str) -> Password,
+) -> change::Change {
+    let mut versions = Vec::new();
+    let mut levels = Vec::new();
     let mut acls = Vec::new();
     let mut topics = Vec::new();
     let mut increases = Vec::new();
@@ -108,6 +118,16 @@ fn step(batch: &Batch, cluster: &Manifest, password: &dyn Fn(&str) -> Password) 
     for change in batch.changes.iter().cloned() {
         let may_be_unchanged = change.may_change_nothing();
         match change {
+            Change::RegisterSchema(new) => {
+                let diff = schema_diffs.get(&new.subject).cloned();
+                versions.push((new, diff));
+            }
+            Change::SetCompatibility { subject, before, after, .. } => levels.push(CompatibilityLevel {
+                subject: Some(subject.clone()),
+                target: subject,
+                before,
+                after: Some(after),
+            }),
             Change::AddAcl(acl) | Change::RemoveAcl(acl) => acls.push(acl),
             Change::CreateTopic { name, topic } => topics.push(new_topic(&name, &topic)),
             Change::SetPartitions { topic, before, after, assignment } => increases.push(PartitionIncrease {
@@ -135,6 +155,8 @@ fn step(batch: &Batch, cluster: &Manifest, password: &dyn Fn(&str) -> Password) 
 
     let known_acls = || cluster.acls.iter().flatten().map(|acl| (acl.clone(), ())).collect();
     match batch.stage {
+        Stage::Compatibility | Stage::FirstCompatibility => change::Change::SetCompatibility(levels),
+        Stage::Schemas => change::Change::AddVersions(versions),
         Stage::CreateCredentials | Stage::ReplaceCredentials => {
             change::Change::SetCredentials(new_credentials)
         }

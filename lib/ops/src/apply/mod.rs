@@ -11,9 +11,11 @@ mod batch;
 mod file_plan;
 mod intent;
 mod mistakes;
+mod new_versions;
 pub mod positions;
 mod replicas;
 pub mod saved;
+mod subjects;
 
 use std::collections::BTreeSet;
 
@@ -21,7 +23,7 @@ use kr_text::count::counted;
 
 pub use self::file_plan::FilePlan;
 pub use self::intent::StepInputs;
-use crate::manifest::plan::{Action, Change, ChangePlan, Difference};
+use crate::manifest::plan::{Action, Change, ChangePlan, Difference, OlderVersion};
 use crate::manifest::{Object, Section};
 use crate::observer::Observer;
 use crate::review::row::{ReviewRow, Sign, Subject, describe_value};
@@ -35,6 +37,13 @@ pub fn note_unpruned(plan: &ChangePlan, observer: &mut dyn Observer) {
             "on the cluster and in `scope`, but not in the files: {objects}; to delete them, add --prune"
         ));
     }
+}
+
+/// Returns a note for each subject whose declared schema is not its latest version.
+pub fn notes_of_older_versions(plan: &ChangePlan) -> impl Iterator<Item = String> {
+    plan.older_versions.iter().map(|OlderVersion { subject, version, latest }| {
+        format!("the schema of \"{subject}\" in the files is its version {version}; version {latest} stays the latest")
+    })
 }
 
 /// Returns the row of a change that gets no review, with a remark after its values.
@@ -58,6 +67,7 @@ pub fn count_objects(objects: &BTreeSet<Object>) -> String {
         (Section::Acls, "ACL"),
         (Section::Quotas, "quota"),
         (Section::Users, "user"),
+        (Section::Schemas, "subject"),
     ];
     let counts =
         nouns.map(|(section, noun)| (objects.iter().filter(|o| o.section() == section).count(), noun));

@@ -9,9 +9,11 @@ use kr_client::Client;
 use kr_kafka::configs::is_same_value;
 use kr_kafka::quota::QuotaValues;
 use kr_maps::CollectMap;
+use kr_registry::Registry;
 use kr_text::list::first_few;
 use serde::{Deserialize, Serialize};
 
+use super::subjects;
 use crate::cluster_state::read_declared;
 use crate::error::{Kind, OpsError};
 use crate::manifest::plan::Change;
@@ -92,6 +94,11 @@ impl SavedPlan {
         serde_json::from_str(text).map_err(|error| invalid(error.to_string()))
     }
 
+    /// Returns true if the plan changes the schema registry.
+    pub fn has_schemas(&self) -> bool {
+        self.changes.iter().any(|change| matches!(change.object(), Object::Subject(_)))
+    }
+
     /// Returns the text of the file.
     pub fn to_json(&self) -> String {
         serde_json::to_string_pretty(self).expect("all keys are strings") + "\n"
@@ -114,21 +121,31 @@ impl SavedPlan {
     }
 
     /// Returns the changes that are still due. Fails with exit code 6 if something that the plan touches has changed.
-    pub(super) async fn due(&self, client: &Client, cluster: &Manifest) -> Result<Vec<Change>, OpsError> {
+    pub(super) async fn due(
+        &self,
+        client: &Client,
+        registry: Option<&Registry>,
+        cluster: &Manifest,
+    ) -> Result<Vec<Change>, OpsError> {
         let ids = topic_ids(client, &self.changes).await?;
-        let mut due = Vec::new();
-        let mut outdated = Vec::new();
+        let (mut due, mut outdated) = match registry {
+            Some(registry) => Box::pin(subjects::due(registry, &self.changes)).await?,
+            None => Default::default(),
+        };
         for change in &self.changes {
             let object = change.object();
+            if matches!(object, Object::Subject(_)) && registry.is_some() {
+                continue;
+            }
+
             // A topic with another id was deleted and created again since the plan was saved.
             let is_recreated = matches!(&object, Object::Topic(name)
                 if self.topic_ids.get(name).zip(ids.get(name)).is_some_and(|(then, now)| then != now));
             let status = if is_recreated { Status::Outdated } else { status(change, cluster) };
-            match (status, change.difference().key) {
-                (Status::Due, _) => due.push(change.clone()),
-                (Status::Done, _) => {}
-                (Status::Outdated, Some(key)) => outdated.push(format!("{key} of {object}")),
-                (Status::Outdated, None) => outdated.push(object.to_string()),
+            match status {
+                Status::Due => due.push(change.clone()),
+                Status::Done => {}
+                Status::Outdated => outdated.push(change),
             }
         }
 
@@ -136,7 +153,7 @@ impl SavedPlan {
             return Ok(due);
         }
 
-        let named = first_few(outdated, OUTDATED_NAMED);
+        let named = first_few(outdated.into_iter().map(Change::label), OUTDATED_NAMED);
         Err(refused(format!("changed since it was saved: {named}")).hint(SAVE_AGAIN))
     }
 }
@@ -168,6 +185,7 @@ fn touched(changes: &[Change]) -> Manifest {
                 manifest.quotas.get_or_insert_default().extend([(entity, QuotaValues::new())])
             }
             Object::User(name) => manifest.users.get_or_insert_default().extend([(name, User::default())]),
+            Object::Subject(_) => {}
         }
     }
     manifest
@@ -188,6 +206,8 @@ fn status(change: &Change, cluster: &Manifest) -> Status {
         |user: &str, mechanism| *cluster.users.as_ref()?.get(user)?.credentials.get(mechanism)?;
 
     match change {
+        // Only a registry can tell.
+        Change::RegisterSchema(_) | Change::SetCompatibility { .. } => Status::Outdated,
         Change::AddAcl(acl) => due_or_done(!has_acl(acl), has_acl(acl)),
         Change::RemoveAcl(acl) => due_or_done(has_acl(acl), !has_acl(acl)),
         Change::CreateTopic { name, topic: wanted } => due_or_done(

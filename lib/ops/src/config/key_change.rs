@@ -300,7 +300,7 @@ fn built_in_default(entry: &ConfigEntry) -> Option<String> {
 }
 
 /// Converts a fallback value to the unit of a config, such as `log.retention.hours` for `retention.ms`.
-fn in_units_of(key: &str, synonym: &ConfigSynonym) -> Option<String> {
+pub(crate) fn in_units_of(key: &str, synonym: &ConfigSynonym) -> Option<String> {
     let value = synonym.value.as_ref()?;
     let factor = match synonym.name.rsplit('.').next() {
         Some("hours") if key.ends_with(".ms") => 3_600_000,

@@ -96,6 +96,7 @@ impl ComparedCluster {
                 Section::Users => users(client).await.map(SectionContent::from),
                 Section::Groups => groups(client).await,
                 Section::Features => features(client).await.map(SectionContent::from),
+                Section::Schemas => continue,
             };
             read.push((*section, objects));
         }
@@ -234,10 +235,12 @@ pub enum Section {
     Groups,
     /// Finalized feature levels.
     Features,
+    /// Subjects of the registry. They are compared only with files.
+    Schemas,
 }
 
 impl Section {
-    /// All sections, in the order of the output.
+    /// Sections of two clusters, in the order of the output.
     pub const ALL: [Self; 7] =
         [Self::Topics, Self::Configs, Self::Acls, Self::Quotas, Self::Users, Self::Groups, Self::Features];
 
@@ -251,6 +254,7 @@ impl Section {
             Self::Users => "users",
             Self::Groups => "groups",
             Self::Features => "features",
+            Self::Schemas => "schemas",
         }
     }
 }

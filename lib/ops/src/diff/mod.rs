@@ -25,7 +25,7 @@ use crate::review::row::{ACL, ReviewRow, Sign, Subject, describe_value};
 #[derive(Debug, PartialEq, Eq, Serialize, JsonSchema)]
 #[schemars(rename = "DifferenceRow")]
 pub struct ClusterDifference {
-    /// `topics`, `configs`, `acls`, `quotas`, `users`, `groups` or `features`.
+    /// `topics`, `configs`, `acls`, `quotas`, `users`, `groups`, `features` or `schemas`.
     pub section: &'static str,
     /// Name of the object: a topic, `topic/NAME` or `broker/default` for configs, an ACL, a group and so on.
     pub name: String,
@@ -65,6 +65,7 @@ impl ClusterDifference {
             Some(Section::Users) => "user",
             Some(Section::Groups) => "group",
             Some(Section::Features) => "feature",
+            Some(Section::Schemas) => "subject",
         };
         Subject::new(noun, &self.name)
     }

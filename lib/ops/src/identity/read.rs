@@ -93,6 +93,9 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
             Change::DeleteGroups(groups) => {
                 targets.extend(groups.iter().map(|group| Target::Group(group.group.clone())))
             }
+            Change::AddVersions(versions) => {
+                targets.extend(versions.iter().map(|(new, _)| Target::Named(new.subject.clone())))
+            }
             Change::SetCredentials(new) => {
                 targets.extend(new.iter().map(|new| Target::User(new.user.clone())))
             }

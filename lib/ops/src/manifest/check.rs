@@ -1,4 +1,4 @@
-//! Checks the configs and quotas of cluster files, and of dry runs, without a cluster.
+//! Checks the configs, quotas and schemas of cluster files, and of dry runs, without a cluster.
 //!
 //! Only what every broker rejects is a mistake. Other releases and vendors have more keys and other limits, so those are
 //! left to the cluster.
@@ -21,11 +21,12 @@ pub struct OfflineCheck {
 }
 
 impl OfflineCheck {
-    /// Checks the configs of all topics, and the keys of all quotas.
+    /// Checks the configs of all topics, the keys of all quotas, and the schemas.
     pub fn new(loaded: &Loaded) -> Self {
         let mut check = Self::default();
         check.topics(loaded);
         check.quotas(loaded);
+        check.mistakes.extend(super::schemas::mistakes(loaded));
         check
     }
 
@@ -69,6 +70,11 @@ impl OfflineCheck {
             self.unchecked_keys.insert(key.to_owned());
         }
     }
+}
+
+/// Returns what every cluster would reject in files.
+pub fn mistakes(loaded: &Loaded) -> Vec<FileError> {
+    OfflineCheck::new(loaded).mistakes
 }
 
 /// Reason why every broker rejects a config or a quota.

@@ -8,6 +8,7 @@ use kr_client::admin::ReplicationFactor;
 use kr_kafka::acl::{Acl, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_kafka::scram::ScramMechanism;
+use kr_schema::{Format, Level};
 use kr_text::named_enum;
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +17,7 @@ use crate::manifest::scope::Scope;
 /// Name and version of the format.
 pub const KIND: &str = "kr.cluster/v1";
 
-/// Topics, ACLs, quotas and users. A section that is `None` is not managed by the files, or was not read from the cluster.
+/// Topics, ACLs, quotas, users and schemas. A section that is `None` is not managed by the files, or was not read from the cluster.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Manifest {
     /// Objects that may be deleted if they are not declared.
@@ -31,6 +32,8 @@ pub struct Manifest {
     pub quotas: Option<BTreeMap<QuotaEntity, QuotaValues>>,
     /// SCRAM users by name.
     pub users: Option<BTreeMap<String, User>>,
+    /// Schemas by subject.
+    pub schemas: Option<BTreeMap<String, DeclaredSchema>>,
     /// Records that `kr dev` loads.
     pub records: Vec<RecordFile>,
     /// Offsets that `kr dev` commits.
@@ -95,6 +98,41 @@ pub fn password_variable(user: &str) -> String {
     format!("KR_PASSWORD_{}", user.chars().map(plain).collect::<String>())
 }
 
+/// Schema that a subject must have as one of its versions.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DeclaredSchema {
+    /// Text, or the file with it.
+    pub content: SchemaContent,
+    /// Format, unless it follows from the content.
+    pub format: Option<Format>,
+    /// Imports that other subjects provide.
+    pub references: Vec<SchemaReference>,
+    /// Level of the subject, if that is managed.
+    pub compatibility: Option<Level>,
+}
+
+/// Place of the text of a schema.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SchemaContent {
+    /// A file, joined to the directory of the cluster file.
+    File(PathBuf),
+    /// The cluster file itself.
+    Text(String),
+}
+
+/// Reference of a schema to another subject. Its serialized form is part of saved plans.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct SchemaReference {
+    /// Name under which the schema imports the other one.
+    pub name: String,
+    /// Subject of the other schema.
+    pub subject: String,
+    /// Version; `None` for the one that the files declare, or else the latest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<i32>,
+}
+
 /// File with records for a topic.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RecordFile {
@@ -146,10 +184,17 @@ named_enum! {
         Quotas = "quotas",
         /// SCRAM users.
         Users = "users",
+        /// Subjects of the schema registry.
+        Schemas = "schemas",
     }
 
     /// Returns the key in a file.
     pub fn name;
+}
+
+impl Section {
+    /// Sections that the brokers store. Only these can have a scope.
+    pub const OF_BROKERS: [Self; 4] = [Self::Topics, Self::Acls, Self::Quotas, Self::Users];
 }
 
 /// Identity of an entry of a section.
@@ -163,6 +208,8 @@ pub enum Object {
     Quota(QuotaEntity),
     /// A user.
     User(String),
+    /// A subject of the schema registry.
+    Subject(String),
 }
 
 impl Object {
@@ -173,13 +220,14 @@ impl Object {
             Self::Acl(_) => Section::Acls,
             Self::Quota(_) => Section::Quotas,
             Self::User(_) => Section::Users,
+            Self::Subject(_) => Section::Schemas,
         }
     }
 
     /// Returns the name within its section.
     pub fn name(&self) -> String {
         match self {
-            Self::Topic(name) | Self::User(name) => name.clone(),
+            Self::Topic(name) | Self::User(name) | Self::Subject(name) => name.clone(),
             Self::Acl(acl) => acl.to_string(),
             Self::Quota(entity) => entity.to_string(),
         }
@@ -193,6 +241,7 @@ impl fmt::Display for Object {
             Self::Acl(acl) => write!(f, "ACL '{acl}'"),
             Self::Quota(entity) => write!(f, "quota of {entity}"),
             Self::User(name) => write!(f, "user \"{name}\""),
+            Self::Subject(name) => write!(f, "subject \"{name}\""),
         }
     }
 }
@@ -205,7 +254,13 @@ impl Manifest {
             Section::Acls => self.acls.is_some(),
             Section::Quotas => self.quotas.is_some(),
             Section::Users => self.users.is_some(),
+            Section::Schemas => self.schemas.is_some(),
         }
+    }
+
+    /// Returns true if any schema is declared.
+    pub fn has_schemas(&self) -> bool {
+        self.schemas.as_ref().is_some_and(|schemas| !schemas.is_empty())
     }
 
     /// Returns the objects of a section.
@@ -221,6 +276,9 @@ impl Manifest {
             Section::Users => {
                 self.users.iter().flatten().map(|(name, _)| Object::User(name.clone())).collect()
             }
+            Section::Schemas => {
+                self.schemas.iter().flatten().map(|(name, _)| Object::Subject(name.clone())).collect()
+            }
         }
     }
 
@@ -233,6 +291,7 @@ impl Manifest {
             Section::Acls => self.acls = None,
             Section::Quotas => self.quotas = None,
             Section::Users => self.users = None,
+            Section::Schemas => self.schemas = None,
         }
     }
 
@@ -242,6 +301,7 @@ impl Manifest {
         self.acls.iter_mut().for_each(|all| all.retain(|acl| keeps(&Object::Acl(acl.clone()))));
         self.quotas.iter_mut().for_each(|all| all.retain(|entity, _| keeps(&Object::Quota(entity.clone()))));
         self.users.iter_mut().for_each(|all| all.retain(|name, _| keeps(&Object::User(name.clone()))));
+        self.schemas.iter_mut().for_each(|all| all.retain(|name, _| keeps(&Object::Subject(name.clone()))));
     }
 }
 

@@ -72,9 +72,14 @@ impl Origin {
         self.step(Step::Key(key.to_owned()))
     }
 
+    /// Returns the path of the file as the user gave it.
+    pub fn file(&self) -> &Path {
+        Path::new(&self.source.name)
+    }
+
     /// Returns the directory that relative paths in the file refer to.
     pub fn directory(&self) -> PathBuf {
-        Path::new(&self.source.name).parent().map(Path::to_owned).unwrap_or_default()
+        self.file().parent().map(Path::to_owned).unwrap_or_default()
     }
 
     /// Creates an error at this position.

@@ -29,7 +29,7 @@ pub struct Selector(pub BTreeMap<&'static str, String>);
 impl Scope {
     /// Returns the scope of all objects.
     pub fn all() -> Self {
-        let included = Section::ALL.map(|section| (section, vec![Selector::default()]));
+        let included = Section::OF_BROKERS.map(|section| (section, vec![Selector::default()]));
         Self { included: included.into(), ..Self::default() }
     }
 
@@ -111,7 +111,7 @@ impl Selector {
     /// Returns the fields that select objects of a section. A pattern without a field applies to the first.
     pub(crate) fn fields(section: Section) -> Vec<&'static str> {
         match section {
-            Section::Topics | Section::Users => vec!["name"],
+            Section::Topics | Section::Users | Section::Schemas => vec!["name"],
             Section::Acls => std::iter::once("principal").chain(RESOURCE_KEYS.map(|(key, _)| key)).collect(),
             Section::Quotas => ENTITY_KEYS.map(|(key, ..)| key).to_vec(),
         }
@@ -149,7 +149,7 @@ impl fmt::Display for Selector {
 /// resources matches. The name of a default entity is empty.
 pub(crate) fn value_of<'a>(object: &'a Object, field: &str) -> Option<Cow<'a, str>> {
     match object {
-        Object::Topic(name) | Object::User(name) => Some(name.into()),
+        Object::Topic(name) | Object::User(name) | Object::Subject(name) => Some(name.into()),
         Object::Acl(acl) if field == "principal" => Some(acl.principal.as_str().into()),
         Object::Acl(acl) => {
             let rest = if acl.pattern == PatternType::Prefixed { "*" } else { "" };

@@ -1,8 +1,7 @@
 //! Writes a manifest in the format that [`crate::manifest::read()`] reads. The same content always gives the same text.
-//!
-//! Records and offsets are not written, because an export has none.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use kr_kafka::acl::{Acl, CLUSTER_NAME, PatternType, Permission, ResourceType};
 use kr_kafka::quota::{QuotaEntity, QuotaValues};
@@ -14,7 +13,8 @@ use serde_json::{Map, Value, json};
 
 use crate::manifest::config_value::show_value;
 use crate::manifest::model::{
-    ENTITY_KEYS, KIND, Manifest, PASSWORD_KEY, RESOURCE_KEYS, Section, Topic, User,
+    DeclaredSchema, ENTITY_KEYS, GroupOffset, KIND, Manifest, OffsetPosition, PASSWORD_KEY, RESOURCE_KEYS,
+    RecordFile, SchemaContent, Section, Topic, User,
 };
 use crate::manifest::scope::Selector;
 
@@ -73,6 +73,12 @@ fn sections(manifest: &Manifest, amounts: Amounts) -> Map<String, Value> {
         ("acls", manifest.acls.as_ref().map(acls)),
         ("quotas", manifest.quotas.as_ref().map(|quotas| quotas.iter().map(quota).collect())),
         ("users", manifest.users.as_ref().map(|users| users.iter().map(user).collect())),
+        ("schemas", manifest.schemas.as_ref().map(|schemas| schemas.iter().map(schema).collect())),
+        (
+            "records",
+            (!manifest.records.is_empty()).then(|| manifest.records.iter().map(record_file).collect()),
+        ),
+        ("offsets", (!manifest.offsets.is_empty()).then(|| manifest.offsets.iter().map(offset).collect())),
     ]);
     sections.values_mut().for_each(escape_references);
     sections
@@ -188,4 +194,47 @@ fn user((name, user): (&String, &User)) -> Value {
         ("mechanisms", Some(user.credentials.keys().map(|mechanism| mechanism.name()).collect())),
         ("iterations", iterations),
     ]))
+}
+
+fn schema((subject, schema): (&String, &DeclaredSchema)) -> Value {
+    let content = match &schema.content {
+        SchemaContent::File(path) => ("file", Some(absolute(path))),
+        SchemaContent::Text(text) => ("schema", Some(json!(text))),
+    };
+    Value::Object(mapping([
+        ("subject", Some(json!(subject))),
+        ("format", schema.format.map(|format| format.schema_type().to_lowercase().into())),
+        ("compatibility", schema.compatibility.map(|level| level.name().to_lowercase().into())),
+        ("references", (!schema.references.is_empty()).then(|| json!(schema.references))),
+        content,
+    ]))
+}
+
+fn record_file(records: &RecordFile) -> Value {
+    Value::Object(mapping([
+        ("topic", Some(json!(records.topic))),
+        ("file", Some(absolute(&records.path))),
+        ("format", records.is_json.then(|| json!("json"))),
+        ("key_delimiter", records.key_delimiter.as_deref().map(Value::from)),
+        ("key_field", records.key_field.as_deref().map(Value::from)),
+    ]))
+}
+
+fn offset(offset: &GroupOffset) -> Value {
+    let position = match offset.position {
+        OffsetPosition::Earliest => json!("earliest"),
+        OffsetPosition::Latest => json!("latest"),
+        OffsetPosition::At(offset) => json!(offset),
+    };
+    Value::Object(mapping([
+        ("group", Some(json!(offset.group))),
+        ("topic", Some(json!(offset.topic))),
+        ("partition", offset.partition.map(Value::from)),
+        ("offset", Some(position)),
+    ]))
+}
+
+/// Returns a path that holds wherever the file is saved.
+fn absolute(path: &Path) -> Value {
+    json!(std::path::absolute(path).as_deref().unwrap_or(path).to_string_lossy())
 }

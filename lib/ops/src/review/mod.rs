@@ -23,6 +23,7 @@ mod load;
 mod lockout;
 mod missing_topics;
 mod moves;
+pub mod new_defaults;
 mod nodes;
 mod predict;
 pub mod read;
@@ -239,11 +240,12 @@ fn step(change: &Change, intent: &Intent, state: &mut State, review: &mut Review
             let new = registration.parts().iter().filter(|part| part.version.is_none());
             schemas::register(new.map(|part| part.subject.clone()).collect())
         }
+        Change::AddVersions(versions) => schemas::add_versions(versions),
         Change::CopySchemas(subjects) => schemas::register(subjects.clone()),
         Change::RestoreSchemas(versions) => {
             schemas::register(versions.iter().map(|(subject, _)| subject.clone()).collect())
         }
-        Change::DeleteSchemas(deleted) => schemas::delete(deleted, review),
+        Change::DeleteSchemas(deleted) => schemas::delete(deleted, intent.changes.len() > 1, review),
         Change::SetCompatibility(levels) => schemas::set_compatibility(levels),
         Change::Connectors(steps) => connectors::change(steps, review),
     }

@@ -80,6 +80,7 @@ impl From<&Object> for Subject {
             Object::Acl(_) => ACL,
             Object::Quota(_) => "quota",
             Object::User(_) => "user",
+            Object::Subject(_) => "subject",
         };
         Self::new(noun, object.name())
     }

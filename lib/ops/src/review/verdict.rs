@@ -193,6 +193,12 @@ impl Review {
         self.refusals.is_empty() && self.all_findings().all(|finding| finding.kind == FindingType::Note)
     }
 
+    /// Names each object that may lose records, with its change.
+    pub fn record_losses(&self) -> Vec<String> {
+        let rows = self.rows.iter().filter(|row| row.loses_records);
+        rows.map(|row| format!("records of {} ({})", row.subject, row.detail)).collect()
+    }
+
     /// Returns the findings that do not stop the change.
     pub fn all_findings(&self) -> impl Iterator<Item = &Finding> {
         self.findings.iter().flatten()

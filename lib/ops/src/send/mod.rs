@@ -67,15 +67,13 @@ pub async fn send(
 
     let mut sent = Sent::default();
     let changes = &reviewed.intent().changes;
-    if !changes.iter().any(Change::is_of_service) {
-        Box::pin(send_to_brokers(required(&servers.client)?, reviewed, options, &mut sent, observer)).await?;
+    if changes.is_empty() || !changes.iter().all(Change::is_of_service) {
+        Box::pin(send_to_cluster(servers, reviewed, options, &mut sent, observer)).await?;
         return Ok(sent);
     }
 
     for change in changes {
         Box::pin(send_to_service(servers, change, &mut sent, observer)).await?;
-        sent.has_effect = true;
-        sent.steps += 1;
         if !sent.failures.is_empty() {
             break;
         }
@@ -93,6 +91,8 @@ async fn send_to_service(
     sent: &mut Sent,
     observer: &mut dyn Observer,
 ) -> Result<(), OpsError> {
+    sent.has_effect = true;
+    sent.steps += 1;
     if let Change::Connectors(steps) = change {
         return connectors::send(required(&servers.connect)?, steps, sent, observer).await;
     }
@@ -100,6 +100,8 @@ async fn send_to_service(
     let mut sender = RegistrySender { registry: required(&servers.registry)?, sent, observer };
     if let Change::RegisterSchemas(registration) = change {
         sender.register(registration.clone()).await
+    } else if let Change::AddVersions(versions) = change {
+        sender.add_versions(versions.iter().map(|(new, _)| new)).await
     } else if let Change::RestoreSchemas(versions) = change {
         sender.restore(versions).await
     } else if let Change::DeleteSchemas(deletions) = change {
@@ -107,23 +109,33 @@ async fn send_to_service(
     } else if let Change::SetCompatibility(levels) = change {
         sender.set_levels(levels).await
     } else {
-        Err(OpsError::internal("one change cannot have steps for the brokers and for a service"))
+        Err(OpsError::internal("the step has a sender of its own"))
     }
 }
 
-async fn send_to_brokers(
-    client: &Client,
+/// Sends steps for the brokers, and those for their registry among them.
+async fn send_to_cluster(
+    servers: &Servers,
     reviewed: &Reviewed,
     options: &SendOptions,
     sent: &mut Sent,
     observer: &mut dyn Observer,
 ) -> Result<(), OpsError> {
+    let client = required(&servers.client)?;
     let intent = reviewed.intent();
     let mut pending = PendingChanges::default();
     let mut has_moved = false;
     effect::connect_before(client, &intent.changes).await;
     let mut before_wait = None;
     for (index, change) in intent.changes.iter().enumerate() {
+        if change.is_of_service() {
+            Box::pin(send_to_service(servers, change, sent, observer)).await?;
+            if sent.failures.is_empty() {
+                continue;
+            }
+            break;
+        }
+
         has_moved |= matches!(change, Change::MoveReplicas(_));
         if has_moved && intent.is_from_files() {
             wait_for_current_metadata(client).await;

@@ -9,8 +9,9 @@ use kr_schema::Level;
 use super::{Sent, Target};
 use crate::change::CompatibilityLevel;
 use crate::error::OpsError;
+use crate::manifest::plan::NewVersion;
 use crate::observer::{Observer, UndoEvent};
-use crate::report::failure_of_subject;
+use crate::report::{Failure, failure_of_subject};
 use crate::schema_deletion::{BY_HAND, DeletedSchemas, undo_of};
 
 /// Sender of one step.
@@ -34,6 +35,36 @@ impl RegistrySender<'_> {
             let added = registration.register(self.registry, index).await;
             let added = added.map_err(|error| self.with_registered_imports(error.into()))?;
             self.complete_registration(added.clone());
+        }
+        Ok(())
+    }
+
+    /// Registers the schemas of files. A rejection affects only those that refer to its subject.
+    pub async fn add_versions(
+        &mut self,
+        versions: impl Iterator<Item = &NewVersion>,
+    ) -> Result<(), OpsError> {
+        let mut added = BTreeMap::new();
+        for mut new in versions.cloned() {
+            new.complete_references(|subject| added.get(subject).copied());
+            let subject = new.subject.clone();
+            let Some(source) = new.source() else {
+                let message = format!(
+                    "did not register the schema of \"{subject}\": one that it refers to was rejected"
+                );
+                self.sent
+                    .add_failure(Target::Named(subject.clone()), Failure::new("NOT_SENT", subject, message));
+                continue;
+            };
+
+            self.announce_registration(&subject, &source, false)?;
+            match self.registry.add_version(&subject, &source, false).await {
+                Ok(version) => {
+                    added.insert(subject, version.version);
+                    self.complete_registration(version);
+                }
+                Err(error) => self.fail(subject, error)?,
+            }
         }
         Ok(())
     }

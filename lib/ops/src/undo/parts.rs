@@ -23,7 +23,7 @@ use crate::restored_value::RestoredValue;
 use crate::send::{Sent, Target};
 use crate::topic::lookup::existing_topics;
 
-/// Returns what is left to undo, in the order of the requests.
+/// Returns what is left to undo on the brokers, in the order of the requests.
 pub async fn read(client: &Client, undo: &UndoData) -> Result<Vec<(UndoData, UndoPlan)>, OpsError> {
     let UndoData::Parts { parts } = undo else {
         let mut rest = undo.clone();
@@ -36,7 +36,7 @@ pub async fn read(client: &Client, undo: &UndoData) -> Result<Vec<(UndoData, Und
         return Ok(vec![(rest, plan)]);
     };
     let mut plans = Vec::new();
-    for part in parts.iter().rev() {
+    for part in parts.iter().rev().filter(|part| !matches!(part, UndoData::Registry { .. })) {
         let part = without_restored(client, part.clone()).await?;
         if part.is_empty() {
             continue;

@@ -36,6 +36,8 @@ pub struct PlannedUndo {
     pub permanent: Vec<Failure>,
     /// Parts of a change of the brokers.
     parts: Vec<(UndoData, UndoPlan)>,
+    /// Values of the registry that are restored after these parts.
+    of_registry: Vec<RestoredValue>,
 }
 
 impl PlannedUndo {
@@ -64,7 +66,7 @@ impl PlannedUndo {
                 unproven.flat_map(|(_, plan)| &plan.steps).map(|value| unknown_creator(&value.target)),
             );
         }
-        Ok((Self { values, postponed: replaced_topics, permanent, parts }, intent))
+        Ok((Self { values, postponed: replaced_topics, permanent, parts, ..Self::default() }, intent))
     }
 
     /// Plans the undo of a change of a schema registry.
@@ -76,8 +78,10 @@ impl PlannedUndo {
         let journaled = changes;
         let changes =
             if is_unknown(entry) { &registry::made_changes(registry, changes).await? } else { changes };
+        let (changes, mut permanent) = registry::revertible(registry, changes);
+        let changes = &changes;
         let values = registry::values(registry, changes).await?;
-        let permanent = registry::leftovers(registry, entry, changes).await?;
+        permanent.extend(registry::leftovers(registry, entry, changes).await?);
         registry_checks::require_restorable(registry, &entry.id, changes).await?;
 
         let mut intent = intent(entry, registry::steps(registry, changes).await?);
@@ -89,6 +93,21 @@ impl PlannedUndo {
             }
         }
         Ok((Self { values, permanent, ..Self::default() }, intent))
+    }
+
+    /// Joins the undo of the brokers and that of their registry, which follows it.
+    pub fn join(
+        (mut planned, mut intent): (Self, Intent),
+        (of_registry, later): (Self, Intent),
+    ) -> (Self, Intent) {
+        planned.values.extend_from_slice(&of_registry.values);
+        planned.permanent.extend(of_registry.permanent);
+        planned.of_registry = of_registry.values;
+
+        intent.changes.extend(later.changes);
+        intent.findings.extend(later.findings);
+        intent.targets = intent.targets.or(later.targets);
+        (planned, intent)
     }
 
     /// Plans the undo of a change of connectors.
@@ -117,7 +136,10 @@ impl PlannedUndo {
                 false => sent.is_made(&value.object),
             });
         } else {
-            report.items = parts::restored(&self.parts, sent);
+            let is_made =
+                |value: &&RestoredValue| sent.failures.is_empty() || sent.changed.contains(&value.object);
+            let of_registry = Vec::from_iter(self.of_registry.iter().filter(is_made).cloned());
+            report.items = [parts::restored(&self.parts, sent), of_registry].concat();
         }
         report.failures.extend_from_slice(&self.postponed);
     }

@@ -7,6 +7,7 @@ use kr_client::journal::JournalEntry;
 use kr_client::undo::RegistryChange;
 use kr_registry::{Deleted, Registry, Version};
 use kr_schema::Level;
+use kr_text::shell::operand;
 
 use super::leftovers::not_restored;
 use crate::change::{Change, CompatibilityLevel};
@@ -109,6 +110,29 @@ pub async fn made_changes(
         }
     }
     Ok(made)
+}
+
+/// Returns the changes that can be reverted, and a failure for each version that could only be deleted permanently.
+pub fn revertible(registry: &Registry, changes: &[RegistryChange]) -> (Vec<RegistryChange>, Vec<Failure>) {
+    let mut revertible = Vec::new();
+    let mut failures = Vec::new();
+    for change in changes {
+        match change {
+            RegistryChange::Registered { subject, version, .. } if !registry.has_soft_deletion() => {
+                let name = format!("{subject}@{version}");
+                let message = format!(
+                    "subject \"{subject}\": this API of Apicurio cannot soft-delete its version {version}"
+                );
+                let hint = format!(
+                    "if no record has its schema, run `kr schema delete --permanent {}`",
+                    operand(&name)
+                );
+                failures.push(not_restored(&name, message).hint(hint));
+            }
+            _ => revertible.push(change.clone()),
+        }
+    }
+    (revertible, failures)
 }
 
 /// Returns the steps that revert changes. The levels come first, because they decide which schemas the registry accepts.

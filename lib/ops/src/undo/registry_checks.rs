@@ -20,19 +20,21 @@ use crate::subject_settings::{loss_of_level, loss_of_others};
 pub async fn side_effects(registry: &Registry, changes: &[RegistryChange]) -> Result<Vec<Finding>, OpsError> {
     let mut findings = Vec::new();
     let mut added: BTreeMap<&str, BTreeSet<i32>> = BTreeMap::new();
+    let mut new_levels = BTreeSet::new();
     for change in changes {
         match change {
             RegistryChange::Registered { subject, version, .. } => {
                 added.entry(subject).or_default().insert(*version);
             }
             RegistryChange::Level { subject: Some(subject), before: None, .. } => {
+                new_levels.insert(subject.as_str());
                 findings.extend(loss_of_others(registry, subject).await?);
             }
             _ => {}
         }
     }
 
-    for (subject, versions) in added {
+    for (subject, versions) in added.into_iter().filter(|(subject, _)| !new_levels.contains(subject)) {
         let live = registry.versions(subject, Deleted::Hidden).await?;
         if !live.is_empty() && live.iter().all(|version| versions.contains(version)) {
             findings.extend(loss_of_level(registry, subject).await?);

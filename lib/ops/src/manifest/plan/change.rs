@@ -5,16 +5,22 @@ use std::fmt;
 use kr_kafka::acl::{Acl, Permission};
 use kr_kafka::quota::QuotaEntity;
 use kr_kafka::scram::ScramMechanism;
+use kr_registry::SchemaSource;
+use kr_schema::{Format, Reference};
 use kr_text::named_enum;
 use serde::{Deserialize, Serialize};
 
 use super::saved_form;
-use crate::manifest::model::{Object, Topic};
+use crate::manifest::model::{Object, SchemaReference, Topic};
 
 /// Change of one value or object. Its serialized form is part of saved plans.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields)]
 pub enum Change {
+    /// Adds a version to a subject.
+    RegisterSchema(NewVersion),
+    /// Sets the compatibility level of a subject.
+    SetCompatibility { subject: String, before: Option<String>, after: String, is_new_subject: bool },
     /// Creates a credential, or replaces one that has `before` iterations.
     SetCredential {
         user: String,
@@ -54,10 +60,50 @@ pub enum Change {
     },
 }
 
+/// Schema that becomes the next version of a subject.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct NewVersion {
+    /// Name of the subject.
+    pub subject: String,
+    /// Latest version before the change; `None` for a new subject.
+    pub latest: Option<i32>,
+    /// Format.
+    #[serde(with = "saved_form::format")]
+    pub format: Format,
+    /// References. One without a version means the schema that an earlier change gives to its subject.
+    pub references: Vec<SchemaReference>,
+    /// Text.
+    pub text: String,
+}
+
+impl NewVersion {
+    /// Gives the references that lack a version the one that `version_of` has for their subject.
+    pub(crate) fn complete_references(&mut self, version_of: impl Fn(&str) -> Option<i32>) {
+        for reference in &mut self.references {
+            reference.version = reference.version.or_else(|| version_of(&reference.subject));
+        }
+    }
+
+    /// Returns the schema as the registry gets it, or `None` while a reference has no version.
+    pub(crate) fn source(&self) -> Option<SchemaSource> {
+        let reference =
+            |SchemaReference { name, subject, version }| Some(Reference { name, subject, version: version? });
+        let references = self.references.iter().cloned().map(reference).collect::<Option<_>>()?;
+        Some(SchemaSource::new(self.format, references, self.text.clone()))
+    }
+}
+
 /// Changes that are sent together, in the order in which they are sent: first what adds access, last what removes it.
 /// Changes that cannot be undone come as late as possible.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
+    /// Levels of existing subjects, which decide about their new versions.
+    Compatibility,
+    /// Schemas. Only the request itself shows if the user may register them, so they precede all changes of the brokers.
+    Schemas,
+    /// Levels of new subjects. Apicurio stores none before the first version.
+    FirstCompatibility,
     /// New credentials.
     CreateCredentials,
     /// New ACLs.
@@ -115,6 +161,9 @@ impl Change {
     /// Returns the object that changes.
     pub fn object(&self) -> Object {
         match self {
+            Self::RegisterSchema(NewVersion { subject, .. }) | Self::SetCompatibility { subject, .. } => {
+                Object::Subject(subject.clone())
+            }
             Self::SetCredential { user, .. } | Self::DeleteCredential { user, .. } => {
                 Object::User(user.clone())
             }
@@ -136,6 +185,9 @@ impl Change {
     /// Returns the stage in which the change is sent.
     pub fn stage(&self) -> Stage {
         match self {
+            Self::SetCompatibility { is_new_subject: false, .. } => Stage::Compatibility,
+            Self::RegisterSchema(_) => Stage::Schemas,
+            Self::SetCompatibility { .. } => Stage::FirstCompatibility,
             Self::SetCredential { before: None, .. } => Stage::CreateCredentials,
             Self::AddAcl(_) => Stage::AddAcls,
             Self::CreateTopic { .. } => Stage::CreateTopics,
@@ -161,11 +213,24 @@ impl Change {
         (self.stage(), is_late)
     }
 
+    /// Names the object that changes, or its value.
+    pub fn label(&self) -> String {
+        self.difference().key.map_or(self.object().to_string(), |key| format!("{key} of {}", self.object()))
+    }
+
     /// Describes the change.
     pub fn difference(&self) -> Difference {
         let iterations = |count: &i32| format!("{count} iterations");
         let number = |value: &Option<f64>| value.map(|value| value.to_string());
         let (key, before, after) = match self {
+            Self::RegisterSchema(NewVersion { latest, format, .. }) => (
+                Some("schema"),
+                latest.map(|latest| format!("version {latest}")),
+                Some(format!("new version, {format}")),
+            ),
+            Self::SetCompatibility { before, after, .. } => {
+                (Some("compatibility"), before.clone(), Some(after.clone()))
+            }
             Self::SetCredential { mechanism, before, iterations: after, .. } => {
                 let note = if before.is_some() { ", password of the file" } else { "" };
                 (Some(mechanism.name()), before.as_ref().map(iterations), Some(iterations(after) + note))
@@ -193,8 +258,8 @@ impl Change {
         };
 
         let action = match (&before, &after) {
-            // Setting or removing a config only updates its topic.
-            _ if matches!(self, Self::SetConfig { .. }) => Action::Update,
+            // Setting or removing a config only updates its topic or subject.
+            _ if matches!(self, Self::SetConfig { .. } | Self::SetCompatibility { .. }) => Action::Update,
             (None, _) => Action::Create,
             (_, None) => Action::Delete,
             _ => Action::Update,

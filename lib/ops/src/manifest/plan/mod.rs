@@ -18,7 +18,7 @@ use kr_kafka::quota::{QuotaEntity, QuotaValues};
 use kr_maps::CollectMap;
 use kr_text::list::first_few;
 
-pub use self::change::{Action, Change, Difference, Stage};
+pub use self::change::{Action, Change, Difference, NewVersion, Stage};
 use crate::acl::is_ineffective_grant;
 use crate::finding::Finding;
 use crate::manifest::config_value::is_throttle;
@@ -65,6 +65,19 @@ pub struct ChangePlan {
     pub impossible: Vec<Impossible>,
     /// Findings about patterns of the scope that have no effect, or not the intended one.
     pub scope_findings: Vec<Finding>,
+    /// Subjects that have their declared schema, but not as the latest version.
+    pub older_versions: Vec<OlderVersion>,
+}
+
+/// Declared schema that later versions have superseded. It is no difference.
+#[derive(Debug)]
+pub struct OlderVersion {
+    /// Name of the subject.
+    pub subject: String,
+    /// Version with the declared schema.
+    pub version: i32,
+    /// Latest version of the subject.
+    pub latest: i32,
 }
 
 /// Change that cannot be made.
@@ -310,6 +323,12 @@ impl Planner<'_> {
 }
 
 impl ChangePlan {
+    /// Adds changes at their places in the order.
+    pub(crate) fn add(&mut self, changes: Vec<Change>) {
+        self.changes.extend(changes);
+        self.changes.sort_by_key(Change::rank);
+    }
+
     /// Returns the objects that change, each once.
     pub fn objects(&self) -> BTreeSet<Object> {
         self.changes.iter().map(Change::object).collect()

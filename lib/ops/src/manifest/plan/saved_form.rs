@@ -16,6 +16,22 @@ pub mod mechanism {
     }
 }
 
+/// Format of a schema by its name in the registry.
+pub mod format {
+    use kr_schema::Format;
+    use serde::de::Error as _;
+    use serde::{Deserialize, Deserializer, Serializer};
+
+    pub fn serialize<S: Serializer>(format: &Format, to: S) -> Result<S::Ok, S::Error> {
+        to.serialize_str(format.schema_type())
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<Format, D::Error> {
+        let name = String::deserialize(from)?;
+        Format::from_schema_type(&name).ok_or_else(|| D::Error::custom(format!("unknown format \"{name}\"")))
+    }
+}
+
 /// Quota entity as a map from types to names, in which null is the default.
 pub mod entity {
     use kr_kafka::quota::QuotaEntity;

@@ -194,6 +194,9 @@ fn make(change: &Change, cluster: &mut Manifest) {
     let (topics, acls) = (cluster.topics.as_mut().unwrap(), cluster.acls.as_mut().unwrap());
     let (quotas, users) = (cluster.quotas.as_mut().unwrap(), cluster.users.as_mut().unwrap());
     match change.clone() {
+        Change::RegisterSchema(_) | Change::SetCompatibility { .. } => {
+            unreachable!("a plan of brokers has no schemas")
+        }
         Change::CreateTopic { name, topic } => {
             let (partitions, replication_factor) =
                 (topic.partitions.or(Some(1)), topic.replication_factor.or(Some(1)));
@@ -300,7 +303,7 @@ fn random_pairs_of_files_converge_and_touch_nothing_outside_their_scope() {
 
 fn is_own(object: &Object, prefix: &str) -> bool {
     match object {
-        Object::Topic(name) | Object::User(name) => name.starts_with(prefix),
+        Object::Topic(name) | Object::User(name) | Object::Subject(name) => name.starts_with(prefix),
         Object::Acl(acl) => acl.principal.starts_with(&format!("User:{prefix}")),
         Object::Quota(entity) => entity.0["user"].as_ref().is_some_and(|name| name.starts_with(prefix)),
     }

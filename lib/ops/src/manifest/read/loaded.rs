@@ -9,9 +9,10 @@ use kr_kafka::topic_name::is_internal;
 use kr_text::list::comma_separated;
 
 use super::budget::{Budget, Limit};
+use super::dev::DevSection;
 use super::field::{Field, Parsed};
 use super::variables::DefaultsByPath;
-use crate::manifest::model::{Manifest, Object, Section, Topic, User};
+use crate::manifest::model::{DeclaredSchema, Manifest, Object, Section, Topic, User};
 use crate::manifest::origin::{FileError, Origin};
 use crate::manifest::scope::Scope;
 use crate::topic::internal::application_of;
@@ -21,10 +22,12 @@ use crate::used_defaults::UsedDefaults;
 const LOCATED_DUPLICATES_MAX: usize = 20;
 
 /// Content of files.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Loaded {
     /// Objects of all files.
     pub manifest: Manifest,
+    /// Section `dev`, or its mistakes. They concern only the commands that use it.
+    pub dev: Option<Result<DevSection, Vec<FileError>>>,
     /// Position of each object.
     pub origins: BTreeMap<Object, Origin>,
     /// Names of the topics in the order of the files.
@@ -155,6 +158,17 @@ impl Collector {
     pub(super) fn add_user(&mut self, name: String, user: User, at: &Field<'_>) -> Parsed<()> {
         self.declare(Object::User(name.clone()), at)?;
         self.loaded.manifest.users.get_or_insert_default().insert(name, user);
+        Ok(())
+    }
+
+    pub(super) fn add_schema(
+        &mut self,
+        subject: String,
+        schema: DeclaredSchema,
+        at: &Field<'_>,
+    ) -> Parsed<()> {
+        self.declare(Object::Subject(subject.clone()), at)?;
+        self.loaded.manifest.schemas.get_or_insert_default().insert(subject, schema);
         Ok(())
     }
 

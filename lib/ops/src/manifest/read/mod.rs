@@ -2,7 +2,7 @@
 //!
 //! | document | reader |
 //! |---|---|
-//! | sections such as `topics:` and `acls:` | [`sections`], [`defaults`], [`scope`], [`test_data`] |
+//! | sections such as `topics:` and `acls:` | [`sections`], [`defaults`], [`scope`], [`schemas`], [`dev`], [`test_data`] |
 //! | a list of topics, or a single one | [`sections`] |
 //! | a Kubernetes resource | [`kubernetes`], [`strimzi`] |
 //! | the output of another command | [`listings`] |
@@ -11,12 +11,14 @@
 
 mod budget;
 mod defaults;
+mod dev;
 mod field;
 mod folder;
 mod kubernetes;
 mod listings;
 mod loaded;
 mod other_tools;
+mod schemas;
 mod scope;
 mod sections;
 mod strimzi;
@@ -35,6 +37,7 @@ use serde_json::Value;
 use self::budget::Limit;
 pub use self::budget::TEXT_BYTES_MAX;
 use self::defaults::TopicDefaults;
+pub use self::dev::DevSection;
 use self::field::{Field, Parsed};
 pub use self::folder::Folder;
 use self::loaded::Collector;
@@ -45,8 +48,9 @@ use crate::manifest::origin::{FileError, Origin, Source, Step};
 use crate::manifest::write::{FIRST_LINE, LAST_LINE};
 
 /// Keys of a document.
-const KEYS: [&str; 9] =
-    ["kind", "scope", "defaults", "topics", "acls", "quotas", "users", "records", "offsets"];
+const KEYS: [&str; 11] = [
+    "kind", "dev", "scope", "defaults", "topics", "acls", "quotas", "users", "schemas", "records", "offsets",
+];
 
 /// Advice for a file or a section without content.
 const EMPTY_HINT: &str =
@@ -96,7 +100,10 @@ pub fn read_with_variables(sources: Vec<Source>, variables: &Interpolator) -> Re
             read_source(&mut collector, &source, variables);
         }
     }
-    let Collector { mut loaded, errors, blank_sections, .. } = collector;
+    let Collector { mut loaded, mut errors, blank_sections, budget, .. } = collector;
+    if !budget.is_exceeded {
+        schemas::remove_errors_of_schema_files(&mut errors, &loaded.manifest);
+    }
     // A section without a list is not managed, unless another file has one.
     for (section, origin) in blank_sections.into_iter().filter(|(section, _)| loaded.manifest.has(*section)) {
         if loaded.manifest.scope.included.contains_key(&section) {
@@ -226,6 +233,10 @@ fn read_document(
     variables: &Interpolator,
 ) -> Parsed<()> {
     let format = DocumentFormat::recognize(&Field { value, origin: origin.clone() })?;
+    if matches!(format, DocumentFormat::Sections) {
+        dev::take(&mut collector.loaded, value, &origin, variables);
+    }
+
     let expanded =
         if format.has_variables() { variables::expand(value, &origin, variables) } else { Ok([].into()) };
     match expanded {
@@ -288,6 +299,10 @@ fn read_sections(collector: &mut Collector, document: &Field<'_>) -> Parsed<()> 
     if let Some(list) = document.get("users") {
         collector.loaded.manifest.users.get_or_insert_default();
         collector.each(&list, sections::user);
+    }
+    if let Some(list) = document.get("schemas") {
+        collector.loaded.manifest.schemas.get_or_insert_default();
+        collector.each(&list, schemas::schema);
     }
     if let Some(list) = document.get("records") {
         collector.each(&list, test_data::record_file);

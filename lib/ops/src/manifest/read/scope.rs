@@ -15,7 +15,7 @@ use crate::manifest::model::Section;
 use crate::manifest::scope::{Scope, Selector};
 
 pub(super) fn scope(scope: &Field<'_>) -> Parsed<Scope> {
-    let sections = Section::ALL.map(Section::name);
+    let sections = Section::OF_BROKERS.map(Section::name);
     scope.allow(&[&sections[..], &["except"]].concat())?;
     let excepted =
         scope.optional("except", |except| except.allow(&sections).and_then(|()| selectors(except)))?;
@@ -25,7 +25,7 @@ pub(super) fn scope(scope: &Field<'_>) -> Parsed<Scope> {
 fn selectors(mapping: &Field<'_>) -> Parsed<BTreeMap<Section, Vec<Selector>>> {
     mapping.refuse_empty_values()?;
     let mut found = BTreeMap::new();
-    for section in Section::ALL {
+    for section in Section::OF_BROKERS {
         let Some(list) = mapping.get(section.name()) else { continue };
         if !list.value.as_array().is_some_and(Vec::is_empty) {
             found.insert(section, list.one_or_more(|entry| selector(section, entry))?);

@@ -1,8 +1,7 @@
 //! Options for the schema registry of a cluster.
 
+use clap::Args;
 use kr_devcluster::RegistryChoice;
-
-use crate::commands::prelude::*;
 
 /// Schema registry of a cluster.
 #[derive(Clone, Debug, Default, Args)]
@@ -18,8 +17,13 @@ pub struct RegistryArgs {
 }
 
 impl RegistryArgs {
+    /// Asks for a registry on any port.
+    pub fn turn_on(&mut self) {
+        self.schema_registry.get_or_insert(None);
+    }
+
     /// Returns the choice, or `None` if the cluster stays as it is.
-    pub(super) fn choice(&self) -> Option<RegistryChoice> {
+    pub fn choice(&self) -> Option<RegistryChoice> {
         match self.schema_registry {
             Some(None | Some(0)) => Some(RegistryChoice::On),
             Some(Some(port)) => Some(RegistryChoice::OnPort(port)),

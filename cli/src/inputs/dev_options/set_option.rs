@@ -19,9 +19,9 @@ const JAAS: &str = "sasl.jaas.config";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Property {
     /// Id of the only node that gets it.
-    pub(super) node: Option<i32>,
-    pub(super) key: String,
-    pub(super) value: String,
+    pub node: Option<i32>,
+    pub key: String,
+    pub value: String,
 }
 
 impl FromStr for Property {
@@ -44,14 +44,14 @@ impl FromStr for Property {
 }
 
 /// Returns the properties of one node, or those of all nodes. The last value of a key applies.
-pub(super) fn of_node(properties: &[Property], node: Option<i32>) -> BTreeMap<String, String> {
+pub fn of_node(properties: &[Property], node: Option<i32>) -> BTreeMap<String, String> {
     let own = properties.iter().filter(|set| set.node == node);
     own.map(|set| (set.key.clone(), set.value.clone())).collect_map()
 }
 
 /// Replaces references to secrets, such as `env:NAME`. Makes the paths of stores absolute, because a later start may
 /// happen in another directory.
-pub(super) fn resolve(properties: &mut [Property], context: &mut Context) -> Result<(), CliError> {
+pub fn resolve(properties: &mut [Property], context: &mut Context) -> Result<(), CliError> {
     let environment = &context.environment;
     let mut secrets = SecretResolver { environment, io: Some(&mut context.io) };
     let absolute = |path: &str| {
@@ -74,7 +74,7 @@ pub(super) fn resolve(properties: &mut [Property], context: &mut Context) -> Res
 }
 
 /// Warns of the secrets that stay on the command line of this process while it runs the cluster.
-pub(super) fn warn_of_visible_secrets(properties: &[Property], context: &mut Context) {
+pub fn warn_of_visible_secrets(properties: &[Property], context: &mut Context) {
     for Property { key, .. } in
         properties.iter().filter(|set| is_secret_name(&set.key) && is_literal(&set.key, &set.value))
     {

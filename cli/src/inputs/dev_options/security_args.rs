@@ -1,11 +1,12 @@
 //! Options of `kr dev up` and `kr dev run` for TLS, SASL, ACLs and quotas, and the warnings about them.
 
+use clap::{Args, ValueEnum};
 use kr_devcluster::{
     CertificateDefect, SecureMode, Spec, State, is_localhost, is_open_without_acls, requires_login,
 };
 use kr_kafka::quota::ENFORCE_QUOTAS;
 
-use crate::commands::prelude::*;
+use crate::context::Context;
 
 // Heading in the help.
 const SECURITY: &str = "Security";
@@ -47,7 +48,7 @@ enum SecureArg {
 
 /// `--wrong-certificate`
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum DefectArg {
+pub enum DefectArg {
     /// It expired yesterday
     Expired,
     /// It is for another host
@@ -69,7 +70,7 @@ impl SecureArg {
 }
 
 impl DefectArg {
-    pub(super) fn defect(self) -> CertificateDefect {
+    pub fn defect(self) -> CertificateDefect {
         match self {
             Self::Expired => CertificateDefect::Expired,
             Self::HostName => CertificateDefect::HostName,
@@ -80,7 +81,7 @@ impl DefectArg {
 
 impl SecurityArgs {
     /// Adds the options to the specification of a cluster.
-    pub(super) fn applied_to(&self, mut spec: Spec) -> Spec {
+    pub fn applied_to(&self, mut spec: Spec) -> Spec {
         if self.enforce_quotas {
             spec.properties.insert(ENFORCE_QUOTAS.to_owned(), "true".to_owned());
         }
@@ -94,7 +95,7 @@ impl SecurityArgs {
 }
 
 /// Warns if clients can access a secured cluster without a login, or other machines can access any cluster.
-pub(super) fn warn_of_access(state: &State, context: &mut Context) {
+pub fn warn_of_access(state: &State, context: &mut Context) {
     if is_open_without_acls(state) && !state.learns_acls {
         context.warning(
             "clients need no certificate, and may use every resource that has no ACLs; until the cluster \
@@ -111,7 +112,7 @@ pub(super) fn warn_of_access(state: &State, context: &mut Context) {
 }
 
 /// Warns that no client can connect.
-pub(super) fn warn_of_wrong_certificate(defect: Option<CertificateDefect>, context: &mut Context) {
+pub fn warn_of_wrong_certificate(defect: Option<CertificateDefect>, context: &mut Context) {
     if let Some(defect) = defect {
         let name = defect.name();
         context

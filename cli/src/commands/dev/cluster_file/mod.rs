@@ -1,0 +1,135 @@
+//! `--file` of `kr dev up`, `kr dev run` and the fixtures: reads cluster files before their cluster starts.
+//!
+//! [`apply`] then brings the cluster to them.
+
+mod apply;
+mod logins;
+
+use std::path::PathBuf;
+
+use kr_copy::archive::is_archive;
+use kr_devcluster::State;
+use kr_ops::manifest::{Loaded, Manifest, check};
+use kr_ops::passwords::{PasswordSource, Passwords};
+
+use super::test_data;
+use crate::commands::prelude::*;
+use crate::context::dev_clusters::cluster_directory;
+use crate::inputs::cluster_files::{EnvFileArgs, load_to_copy, passwords, report, require_none};
+use crate::inputs::dev_options::section::DeclaredCluster;
+use crate::inputs::dev_options::set_option;
+
+/// Cluster files of a new or running cluster.
+#[derive(Clone, Debug, Default, Args)]
+pub struct FileArgs {
+    /// Take the options, topics, schemas, ACLs, quotas, users, records and offsets of a cluster file or folder, or load an
+    /// archive of `kr copy`; may be repeated
+    #[arg(long = "file", value_name = "FILE")]
+    files: Vec<PathBuf>,
+    #[command(flatten)]
+    variables: EnvFileArgs,
+}
+
+/// Cluster files that were read.
+#[derive(Default)]
+pub(super) struct ClusterFiles {
+    /// Section `dev`.
+    pub(super) declared: Option<DeclaredCluster>,
+    loaded: Loaded,
+    /// Files and folders as the user has named them, without the archives.
+    paths: Vec<PathBuf>,
+    /// Archives of `kr copy`.
+    archives: Vec<PathBuf>,
+    /// Passwords that the files or the environment give.
+    passwords: Passwords,
+    /// True if the cluster does not exist before this command.
+    is_new: bool,
+    /// State of a cluster that keeps its data, before this command.
+    earlier: Option<State>,
+}
+
+impl FileArgs {
+    /// Reads the files and their passwords, so that a mistake is reported before a cluster starts.
+    pub(super) fn read(&self, is_new: bool, context: &mut Context) -> Result<Option<ClusterFiles>, CliError> {
+        let (archives, paths): (Vec<_>, Vec<_>) =
+            self.files.iter().cloned().partition(|path| is_archive(path));
+        if paths.is_empty() {
+            self.variables.refuse()?;
+        }
+        if self.files.is_empty() {
+            return Ok(None);
+        }
+
+        let loaded = if paths.is_empty() {
+            Loaded::default()
+        } else {
+            load_to_copy(&paths, &self.variables, context)?
+        };
+        let mut declared =
+            DeclaredCluster::from_files(&loaded).map_err(|mistakes| report(mistakes, context))?;
+        if let Some(declared) = &mut declared {
+            set_option::resolve(&mut declared.options.set, context)?;
+        }
+        test_data::check_files(&loaded)?;
+
+        let mut passwords = Passwords::new();
+        for name in passwords::given(&loaded, context)? {
+            match passwords::resolve(&PasswordSource::of(&loaded, &name), &name, context) {
+                Ok(password) => drop(passwords.insert(name, password)),
+                Err(error) => context.note(format!("{}; `kr dev` generates one", error.message)),
+            }
+        }
+        Ok(Some(ClusterFiles { declared, loaded, paths, archives, passwords, is_new, earlier: None }))
+    }
+}
+
+impl ClusterFiles {
+    /// Creates the files for objects that a cluster lacks.
+    pub(super) fn from_loaded(loaded: Loaded) -> Self {
+        Self { loaded, is_new: true, ..Self::default() }
+    }
+
+    /// Looks at the cluster of `kr dev up` before it starts.
+    pub(super) fn prepare_for(
+        &mut self,
+        name: &str,
+        is_fresh: bool,
+        context: &mut Context,
+    ) -> Result<(), CliError> {
+        // The start reports a state that cannot be read.
+        let earlier = cluster_directory(context, name).ok().and_then(|dir| dir.state().ok()?);
+        self.is_new = is_fresh || earlier.is_none();
+
+        // A file that has lost its whole section declares no option any more.
+        let is_given = |file: &&PathBuf| {
+            self.paths.iter().any(|path| path.canonicalize().is_ok_and(|path| file.starts_with(path)))
+        };
+        let earlier_file =
+            earlier.as_ref().and_then(|state| Some(&state.declared.as_ref()?.file)).filter(is_given);
+        if let (None, Some(file)) = (&self.declared, earlier_file) {
+            self.declared = Some(DeclaredCluster { file: file.clone(), ..DeclaredCluster::default() });
+        }
+
+        if is_fresh && earlier.is_some() {
+            // The cluster could reject the files only after its data is deleted.
+            return require_none(check::mistakes(&self.loaded), context);
+        }
+        self.earlier = earlier;
+        Ok(())
+    }
+
+    pub(super) fn manifest(&self) -> &Manifest {
+        &self.loaded.manifest
+    }
+
+    pub(super) fn has_schemas(&self) -> bool {
+        self.loaded.manifest.has_schemas()
+    }
+
+    /// Returns true if a new cluster gets records with their own timestamps, which may be older than its retention.
+    pub(super) fn may_bring_old_records(&self) -> bool {
+        self.is_new
+            && (!self.archives.is_empty()
+                || self.loaded.manifest.records.iter().any(|records| records.is_json))
+    }
+}
