@@ -1,5 +1,7 @@
 /** Options of a cluster, as in `kr dev up`. */
 export interface Options {
+  /** Path of a cluster file. The other options override its section `dev`. */
+  file?: string;
   /** Number of brokers. The default is 3. */
   nodes?: number;
   /** Properties of the brokers. */
@@ -40,7 +42,7 @@ export interface Kafka {
   kafkaJsConfig(user?: string): KafkaJsConfig;
   /** Creates a topic with a new name, and returns the name. It is deleted after the test. */
   topic(partitions?: number, configs?: Record<string, string | number | boolean>): Promise<string>;
-  /** Creates an empty topic with this name. It replaces an existing one, and is deleted after the test. */
+  /** Creates an empty topic with this name. It replaces an existing one. After the test, it is deleted, or as the options declare it. */
   topic(name: string, partitions?: number, configs?: Record<string, string | number | boolean>): Promise<string>;
   /** Adds a rule with the options of `kr dev fault add`, and returns its id. The test fails if it never fires. */
   fault(options: string | string[]): Promise<string>;

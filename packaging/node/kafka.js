@@ -26,7 +26,7 @@ const LOG_LINES = 100;
 // Tests may replace the clock.
 const realNow = () => Math.floor(performance.timeOrigin + performance.now());
 
-const OPTIONS = ['nodes', 'settings', 'secure', 'schemaRegistry', 'snapshot', 'topics', 'fresh', 'args'];
+const OPTIONS = ['file', 'nodes', 'settings', 'secure', 'schemaRegistry', 'snapshot', 'topics', 'fresh', 'args'];
 
 /** @implements {Kafka} */
 class Cluster {
@@ -111,7 +111,7 @@ class Cluster {
     const [name, partitions = 1, configs = {}] = hasName ? given : [`test-${randomUUID()}`, ...given];
     if (hasName) await this.#run(['dev', 'fixture', 'reset', `--topic=${name}`]);
     await this.#run(['topic', 'create', name, `--partitions=${partitions}`, ...pairs('--config-entry', configs)]);
-    this.#added.add(`--topic=${name}`);
+    this.#added.add(`--restore=${name}`);
     return name;
   }
 
@@ -219,8 +219,8 @@ function pairs(option, values) {
 function toArguments(options) {
   const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
   if (unknown) throw new TypeError(`unknown option ${unknown}; use ${OPTIONS.join(', ')}`);
-  const { nodes, secure, snapshot, schemaRegistry, fresh, settings = {}, topics = [], args = [] } = options;
-  const given = Object.entries({ nodes, secure, snapshot }).filter(([, value]) => value !== undefined);
+  const { file, nodes, secure, snapshot, schemaRegistry, fresh, settings = {}, topics = [], args = [] } = options;
+  const given = Object.entries({ file, nodes, secure, snapshot }).filter(([, value]) => value !== undefined);
   return [
     ...given.map(([name, value]) => `--${name}=${value}`),
     ...(schemaRegistry ? ['--schema-registry'] : []),

@@ -30,6 +30,8 @@ KAFKA_PYTHON_NAMES = {
 class Options(TypedDict, total=False):
     """Options of a cluster, as in `kr dev up`. `args` takes all others."""
 
+    #: Path of a cluster file. The other options override its section `dev`.
+    file: str | os.PathLike[str]
     nodes: int
     settings: Mapping[str, object]
     secure: Literal["tls", "mtls", "plain", "scram", "oauth"]
@@ -118,8 +120,8 @@ class Kafka:
         self._reset([f"--rule={rule}" for rule in rules])
 
     def reset(self) -> None:
-        """Like `check_faults`, but also brings back nodes and deletes the topics."""
-        added = [f"--rule={rule}" for rule in self._rules] + [f"--topic={topic}" for topic in self._topics]
+        """Like `check_faults`, but also brings back nodes, deletes the topics, and restores those that the options declare."""
+        added = [f"--rule={rule}" for rule in self._rules] + [f"--restore={topic}" for topic in self._topics]
         heal = ["--heal", f"--since-ms={self._since_ms}"] if self._may_have_faults else []
         self._rules, self._topics, self._may_have_faults = [], [], False
         self._reset(added + heal)
@@ -151,7 +153,7 @@ def arguments(options: Options) -> list[str]:
     if isinstance(options.get("topics"), str) or isinstance(options.get("args"), str):
         raise TypeError("topics and args must be lists")
     return [
-        *(f"--{name}={value}" for name, value in options.items() if name in ("nodes", "secure", "snapshot")),
+        *(f"--{name}={value}" for name, value in options.items() if name in ("file", "nodes", "secure", "snapshot")),
         *(["--schema-registry"] if options.get("schema_registry") else []),
         *(["--fresh"] if options.get("fresh") else []),
         *pairs("--set", options.get("settings", {})),

@@ -37,6 +37,7 @@ class Jar(ProjectTest):
             code = path.read_text().replace("ports = 65535", f"ports = {project.env['TAKEN_PORT']}")
             project.write({f"src/test/java/shop/{path.name}": code})
         project.write({"src/test/resources/own.properties": "spring.kafka.bootstrap-servers=localhost:9092\n"})
+        project.write({"kafka.yaml": (FIXTURES / "node" / "kafka.yaml").read_text()})
         project.write(section("Spring")[0])
         return project
 
@@ -51,7 +52,7 @@ class Jar(ProjectTest):
         self.assert_all_in(output, "Tests run: 2, Failures: 0, Errors: 2", "needs Spring Boot 3.0")
 
     def test_features_and_spring_work_in_parallel_forks(self):
-        self.assert_all_in(self.project.type("mvn -B test -DforkCount=2"), PASSED.format(18))
+        self.assert_all_in(self.project.type("mvn -B test -DforkCount=2"), PASSED.format(20))
 
     def test_taken_port_is_replaced_unless_it_is_in_the_attribute_ports(self):
         output = self.project.type("mvn -B test -Dtest='PreferredPort*'")

@@ -33,7 +33,7 @@ class Npm(ProjectTest):
         for runner, suffix in RUNNERS.items():
             with self.subTest(runner):
                 output = self.project.type(f"{runner} --maxWorkers 2 features.{suffix} orders.{suffix}")
-                self.assertRegex(output, r"Tests:? +12 passed")
+                self.assertRegex(output, r"Tests:? +14 passed")
                 self.assertNotIn("failed to exit", output)
 
     def test_failures_show_the_log_and_unused_rules_fail(self):

@@ -24,7 +24,7 @@ class Wheel(ProjectTest):
         self.assertIn("1 passed", self.example)
 
     def test_features_work_in_parallel_workers(self):
-        self.assertIn("15 passed", self.project.type("pytest -n 2 test_features.py"))
+        self.assertIn("16 passed", self.project.type("pytest -n 2 test_features.py"))
 
     def test_next_test_gets_a_clean_cluster(self):
         self.assertIn("2 passed", self.project.type("pytest test_features.py -k other_tests"))

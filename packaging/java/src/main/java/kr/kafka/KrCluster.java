@@ -86,7 +86,10 @@ public final class KrCluster implements AutoCloseable {
         return createTopic("test-" + UUID.randomUUID(), partitions, configs);
     }
 
-    /** Creates an empty topic with this name and one partition. It replaces an existing one, and is deleted after the test. */
+    /**
+     * Creates an empty topic with this name and one partition. It replaces an existing one. After the test, it is deleted,
+     * or as the options declare it.
+     */
     public String topic(String name) {
         return topic(name, 1);
     }
@@ -101,7 +104,7 @@ public final class KrCluster implements AutoCloseable {
         List<String> words = words("topic create", name, "--partitions=" + partitions);
         Arrays.stream(configs).forEach(config -> words.add("--config-entry=" + config));
         run(words, "");
-        remember("--topic=" + name);
+        remember("--restore=" + name);
         return name;
     }
 

@@ -94,6 +94,9 @@ final class KrExtension implements BeforeEachCallback, AfterEachCallback, AfterA
 
     private static String[] options(KrKafka annotation) {
         List<String> options = new ArrayList<>(List.of(annotation.args()));
+        if (!annotation.file().isEmpty()) {
+            options.add("--file=" + annotation.file());
+        }
         if (annotation.nodes() != 0) {
             options.add("--nodes=" + annotation.nodes());
         }

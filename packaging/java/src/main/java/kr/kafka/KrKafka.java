@@ -16,7 +16,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Inherited
 @ExtendWith(KrExtension.class)
 public @interface KrKafka {
-    /** Number of brokers. With 0, there are three, or those of the snapshot or of {@code kr dev run}. */
+    /** Path of a cluster file. The other attributes override its section {@code dev}. */
+    String file() default "";
+
+    /** Number of brokers. With 0, there are three, or those of the file, of the snapshot or of {@code kr dev run}. */
     int nodes() default 0;
 
     /** Properties of the brokers, as {@code KEY=VALUE}. */

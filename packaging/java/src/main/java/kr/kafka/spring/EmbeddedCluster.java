@@ -110,6 +110,10 @@ final class EmbeddedCluster {
         List<String> options = new ArrayList<>(List.of(annotation.args()));
         // Spring's defaults must not rule out a cluster that is given.
         boolean isGiven = System.getenv("KR_DEV_RUN") != null || options.stream().anyMatch(word -> word.startsWith("--snapshot"));
+        if (!annotation.file().isEmpty()) {
+            options.add("--file=" + annotation.file());
+            isGiven = true;
+        }
         if (!isGiven || annotation.count() != 1) {
             options.add("--nodes=" + annotation.count());
         }

@@ -66,6 +66,9 @@ public @interface KrEmbeddedKafka {
     /** Skipped with a warning. */
     int zkSessionTimeout() default 0;
 
+    /** Path of a cluster file, whose section {@code dev} replaces the defaults of the other attributes. */
+    String file() default "";
+
     /** Other options of {@code kr dev fixture start}, such as {@code --secure=scram} or {@code --schema-registry}. */
     String[] args() default {};
 }
