@@ -5,6 +5,7 @@ The records are on `kr dev`, which has a registry of its own. The context `apicu
 
 import json
 import os
+from concurrent.futures import ThreadPoolExecutor
 
 from apicurio import Apicurio
 from cluster import Cluster
@@ -124,6 +125,44 @@ class ApicurioSuite(SchemaExchange):
         self.schema("register", "outer", outer, "--reference", "Item=items@2", "--yes", exit_code=1)
 
         self.assertEqual([1], self.versions("outer"))
+
+    def cluster_file(self, *entries):
+        path = self.cluster.home / "kafka.json"
+        path.write_text(json.dumps({"topics": [{"name": "items"}], "schemas": entries}, default=str))
+        return path
+
+    def test_file_registers_each_format_once_even_twice_at_once(self):
+        entries = []
+        for subject, (file, name, imported) in FILES.items():
+            references = [{"name": name, "subject": f"{subject}-import"}]
+            entries.append({"subject": subject, "file": SCHEMAS / file, "references": references, "compatibility": "backward"})
+            entries.append({"subject": f"{subject}-import", "file": SCHEMAS / imported})
+        file = self.cluster_file(*entries)
+        self.assertEqual(3, self.cluster.kr("diff", file, check=False).returncode)
+
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda _: self.cluster.kr("apply", file, "--section", "schemas", check=False), range(2)))
+        self.cluster.kr("apply", file)
+
+        self.cluster.kr("diff", file)
+        for subject, (_, name, _) in FILES.items():
+            stored = self.apicurio.read(f"/subjects/{subject}/versions/latest")
+            self.assertEqual([(name, f"{subject}-import")], [(to["name"], to["subject"]) for to in stored["references"]])
+            self.assertEqual("BACKWARD", self.apicurio.read(f"/config/{subject}")["compatibilityLevel"])
+
+        export = self.cluster.home / "export.yaml"
+        export.write_bytes(self.cluster.kr("export", "--section", "schemas").stdout)
+        self.cluster.kr("diff", export)
+
+    def test_file_adds_only_compatible_versions(self):
+        def apply(*fields):
+            file = self.cluster_file({"subject": "items", "file": self.avro_file(*fields), "compatibility": "backward"})
+            return self.cluster.kr("apply", file, "--yes", check=False).returncode, self.versions("items")
+
+        self.assertEqual((0, [1]), apply(ID))
+        self.assertEqual((1, [1]), apply(ID, REQUIRED))
+        self.assertEqual((0, [1, 2]), apply(ID, OPTIONAL))
+        self.assertEqual((0, [1, 2]), apply(ID))
 
     def test_kr_and_confluent_kafka_read_each_other(self):
         self.exchange("confluent-kafka", WITH_PREFIX)
