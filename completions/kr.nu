@@ -49,20 +49,20 @@ module completions {
     [ "combined" "separate" ]
   }
 
-  def "nu-complete kr dev up quorum" [] {
-    [ "static" "dynamic" ]
-  }
-
-  def "nu-complete kr dev up profile" [] {
-    [ "fast" "real" ]
-  }
-
   def "nu-complete kr dev up secure" [] {
     [ "tls" "mtls" "plain" "scram" "oauth" ]
   }
 
   def "nu-complete kr dev up wrong_certificate" [] {
     [ "expired" "host-name" "authority" ]
+  }
+
+  def "nu-complete kr dev up quorum" [] {
+    [ "static" "dynamic" ]
+  }
+
+  def "nu-complete kr dev up profile" [] {
+    [ "fast" "real" ]
   }
 
   def "nu-complete kr dev up output" [] {
@@ -75,36 +75,36 @@ module completions {
     --nodes(-n): string       # Number of brokers [default: 3]
     --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
     --roles: string@"nu-complete kr dev up roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
-    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
-    --cluster-id: string      # Id of a new cluster [default: a random one]
-    --quorum: string@"nu-complete kr dev up quorum" # Kind of metadata quorum of a new cluster [default: static]
     --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
-    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
-    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
-    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
-    --topic: string           # Create this topic if it does not exist; may be repeated
     --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
     --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
     --secure: string@"nu-complete kr dev up secure" # Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev up wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
+    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
+    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --cluster-id: string      # Id of a new cluster [default: a random one]
+    --quorum: string@"nu-complete kr dev up quorum" # Kind of metadata quorum of a new cluster [default: static]
+    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
+    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
+    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev up profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
+    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --file: path              # Take the options, topics, schemas, ACLs, quotas, users, records and offsets of a cluster file or folder, or load an archive of `kr copy`; may be repeated
     --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; may be repeated
     --port: string            # Port of the first broker; the others follow, and controllers add 10000; 0 selects free ports, as --snapshot does [default: 9092]
     --metadata: path          # Start a new cluster with the brokers, racks, topics, configs, users, ACLs and quotas of a metadata snapshot, such as `kr migrate dry-run --out` writes
     --copy-of: string         # Id of the cluster that the snapshot comes from; the new cluster gets the same id
     --container               # Take the place of the broker in a Kafka image: use all KAFKA_* variables and CLUSTER_ID, listen on every address, and keep no settings of earlier starts
     --ephemeral               # Start a new cluster, and delete it when it stops
-    --fresh                   # Delete the data of an earlier cluster with this name first
+    --fresh                   # Delete the data of the cluster with this name first, even if it runs; its nodes, ports and settings stay
     --detach(-d)              # Run the cluster in the background
     --wait: string            # Maximum time to wait until the cluster is ready [default: 60s]
     --ready-fd: string        # Write one line of JSON to this file descriptor when the cluster is ready
@@ -172,20 +172,20 @@ module completions {
     [ "combined" "separate" ]
   }
 
-  def "nu-complete kr dev run quorum" [] {
-    [ "static" "dynamic" ]
-  }
-
-  def "nu-complete kr dev run profile" [] {
-    [ "fast" "real" ]
-  }
-
   def "nu-complete kr dev run secure" [] {
     [ "tls" "mtls" "plain" "scram" "oauth" ]
   }
 
   def "nu-complete kr dev run wrong_certificate" [] {
     [ "expired" "host-name" "authority" ]
+  }
+
+  def "nu-complete kr dev run quorum" [] {
+    [ "static" "dynamic" ]
+  }
+
+  def "nu-complete kr dev run profile" [] {
+    [ "fast" "real" ]
   }
 
   def "nu-complete kr dev run faults" [] {
@@ -197,29 +197,29 @@ module completions {
     --nodes(-n): string       # Number of brokers [default: 3]
     --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
     --roles: string@"nu-complete kr dev run roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
-    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
-    --cluster-id: string      # Id of a new cluster [default: a random one]
-    --quorum: string@"nu-complete kr dev run quorum" # Kind of metadata quorum of a new cluster [default: static]
     --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
-    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
-    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
-    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
-    --topic: string           # Create this topic if it does not exist; may be repeated
     --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
     --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
     --secure: string@"nu-complete kr dev run secure" # Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev run wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
+    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
+    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --cluster-id: string      # Id of a new cluster [default: a random one]
+    --quorum: string@"nu-complete kr dev run quorum" # Kind of metadata quorum of a new cluster [default: static]
+    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
+    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
+    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev run profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
+    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --file: path              # Take the options, topics, schemas, ACLs, quotas, users, records and offsets of a cluster file or folder, or load an archive of `kr copy`; may be repeated
     --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; may be repeated
     --user: string            # Give the command the credentials of this user [default: admin]
     --chaos                   # Inject random faults that a correct application survives, and print their seed and schedule
@@ -273,14 +273,6 @@ module completions {
     [ "combined" "separate" ]
   }
 
-  def "nu-complete kr dev fixture start quorum" [] {
-    [ "static" "dynamic" ]
-  }
-
-  def "nu-complete kr dev fixture start profile" [] {
-    [ "fast" "real" ]
-  }
-
   def "nu-complete kr dev fixture start secure" [] {
     [ "tls" "mtls" "plain" "scram" "oauth" ]
   }
@@ -289,34 +281,42 @@ module completions {
     [ "expired" "host-name" "authority" ]
   }
 
+  def "nu-complete kr dev fixture start quorum" [] {
+    [ "static" "dynamic" ]
+  }
+
+  def "nu-complete kr dev fixture start profile" [] {
+    [ "fast" "real" ]
+  }
+
   # Start a cluster on free ports, print one line of JSON, and delete the cluster when standard input ends
   export extern "kr dev fixture start" [
     --nodes(-n): string       # Number of brokers [default: 3]
     --controllers: string     # Number of controllers [default: 3, or 1 with fewer than 3 brokers]
     --roles: string@"nu-complete kr dev fixture start roles" # Run controllers in the broker nodes, or in nodes of their own [default: combined]
-    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
-    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
-    --cluster-id: string      # Id of a new cluster [default: a random one]
-    --quorum: string@"nu-complete kr dev fixture start quorum" # Kind of metadata quorum of a new cluster [default: static]
     --metadata-version: string # Metadata version of a new cluster, such as 3.9 or 4.1-IV1; it also selects the default feature levels [default: the latest]
-    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
-    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
-    --log-dirs: string        # Number of log directories of each broker [default: 1]
     --racks: string           # Rack names, assigned to the brokers in turn
-    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
-    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
-    --profile: string@"nu-complete kr dev fixture start profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
     --set: string             # Set a Kafka property on every node, or with ID:KEY=VALUE on one; times and sizes may have units, such as 7d or 1Gi; a secret may be env:NAME or file:PATH; may be repeated
-    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
-    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
-    --topic: string           # Create this topic if it does not exist; may be repeated
     --schema-registry: string # Run a schema registry with the API of Confluent's; later starts keep it and its port [default port: 8081, or the next free one]
     --no-schema-registry      # Start without the schema registry that the cluster had; its schemas stay in the topic _schemas
     --secure: string@"nu-complete kr dev fixture start secure" # Use TLS and this kind of authentication, and enforce ACLs and quotas; creates certificates, users and client files
     --wrong-certificate: string@"nu-complete kr dev fixture start wrong_certificate" # Give the brokers a certificate that clients must reject, until the cluster stops
     --learn-acls              # Allow everything and record the ACLs that clients need, until the cluster stops; see `kr dev acls`
     --enforce-quotas          # Enforce quotas and replication throttles, as a secured cluster does
-    --file: path              # Create the topics, ACLs, quotas, users, records and offsets of a cluster file or folder, such as `kr export` writes, or load an archive of `kr copy`; may be repeated
+    --node-ids: string        # Ids of the brokers, such as 0-2 or 10,20,30 [default: from 1]
+    --controller-ids: string  # Ids of the controllers; one that is also a broker's id makes that node both [default: as --roles decides]
+    --cluster-id: string      # Id of a new cluster [default: a random one]
+    --quorum: string@"nu-complete kr dev fixture start quorum" # Kind of metadata quorum of a new cluster [default: static]
+    --feature: string         # Level of a feature in a new cluster, such as group.version=0; may be repeated
+    --snapshot: string        # Start a new cluster with the nodes, settings and data of a snapshot, on free ports; see `kr dev snapshot`
+    --log-dirs: string        # Number of log directories of each broker [default: 1]
+    --listen: string          # Listen on this address too, for clients in containers and on other machines; 0.0.0.0 is every address. Without --secure, anyone who can reach the cluster has full access
+    --advertise: string       # Address that clients from elsewhere connect to, or that of a local proxy if the brokers listen only on loopback. A port is that of the first broker; the others follow [default: the address that the client connected to]
+    --profile: string@"nu-complete kr dev fixture start profile" # Timers: `fast` reacts to failures within milliseconds, `real` uses Kafka's defaults [default: fast]
+    --server-properties: path # Take the properties of every node from a server.properties, an env file or a Compose file, except ids, directories, listeners and credentials; may be repeated
+    --from-env                # Take the properties of every node from KAFKA_* variables, as the Docker images of Kafka do; they override the files
+    --topic: string           # Create this topic if it does not exist; may be repeated
+    --file: path              # Take the options, topics, schemas, ACLs, quotas, users, records and offsets of a cluster file or folder, or load an archive of `kr copy`; may be repeated
     --env-file: string        # Read the variables of cluster files from NAME=VALUE lines; may be repeated
     --port: string            # Port of the first broker, which the others follow, or a list with the port of each broker [default: the port in the property `listeners`, or free ports]
     --broker-property: string # Like --set, but skip an unknown property with a warning, as Apache Kafka does; may be repeated
@@ -344,6 +344,7 @@ module completions {
   # Remove the topics and faults of a test; exits with 3 if one of its fault rules never fired
   export extern "kr dev fixture reset" [
     --topic: string           # Delete this topic if it exists; may be repeated
+    --restore: string         # Like --topic, but if --topic or --file of the cluster declares it, create it again with its records; may be repeated
     --rule: string            # Remove this fault rule, and fail if it never fired; may be repeated
     --heal                    # Undo the faults of nodes, links and disks, and wait until the cluster is ready
     --since-ms: string        # Keep the faults that began before this time, in milliseconds since 1970
@@ -6113,7 +6114,7 @@ module completions {
     --since-start             # Start with past events, as far back as the metadata log goes
     --poll                    # Poll the cluster instead of following the metadata log
     --all                     # Print every event instead of summarizing similar ones
-    --for: string             # Stop after this time
+    --for: string             # Stop after this time, but not before the past events of --since-start are printed
     --limit(-n): string       # Stop after this many events
     --output(-o): string@"nu-complete kr watch form" # Output format
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
@@ -10095,17 +10096,16 @@ module completions {
     --help(-h)                # Print help (see more with '--help')
   ]
 
-  def "nu-complete kr export sections" [] {
-    [ "topics" "acls" "quotas" "users" ]
-  }
-
   def "nu-complete kr export format" [] {
     [ "yaml" "json" ]
   }
 
+  def "nu-complete kr export sections" [] {
+    [ "topics" "acls" "quotas" "users" "schemas" ]
+  }
+
   # Print the topics, ACLs, quotas and users as a cluster file
   export extern "kr export" [
-    --section: string@"nu-complete kr export sections" # Only these sections, separated by commas [default: all]
     --topic(-t): string       # Same as TOPIC
     --regex                   # Treat topic names as regular expressions that match whole names
     --prefix                  # Treat topic names as prefixes
@@ -10113,6 +10113,7 @@ module completions {
     --include-internal        # Include the internal topics of Kafka Streams, Kafka Connect and MirrorMaker, which --prune can then delete
     --output(-o): string@"nu-complete kr export format" # Format of the file
     --schema                  # Print the JSON schema of the file instead
+    --section: string@"nu-complete kr export sections" # Only these sections, separated by commas [default: all but schemas]
     --bootstrap-server(-b): string # Brokers to connect to first, as HOST:PORT, separated by commas
     --bootstrap-controller: string # Ask these KRaft controllers instead of brokers (Kafka 3.7 and newer), as HOST:PORT, separated by commas
     --context(-c): string     # Context to use, see `kr context list`
@@ -10135,7 +10136,7 @@ module completions {
   ]
 
   def "nu-complete kr diff section" [] {
-    [ "topics" "configs" "acls" "quotas" "users" "groups" "features" ]
+    [ "topics" "configs" "acls" "quotas" "users" "groups" "features" "schemas" ]
   }
 
   def "nu-complete kr diff output" [] {
@@ -10180,7 +10181,7 @@ module completions {
   ]
 
   def "nu-complete kr apply sections" [] {
-    [ "topics" "acls" "quotas" "users" ]
+    [ "topics" "acls" "quotas" "users" "schemas" ]
   }
 
   def "nu-complete kr apply unsafe" [] {
