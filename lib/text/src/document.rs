@@ -41,7 +41,7 @@ const ALIAS_MAX_BYTES: usize = 16 * 1024 * 1024;
 const VALUE_BYTES: usize = 16;
 
 /// Key whose mappings provide the keys that a YAML mapping lacks.
-const MERGE_KEY: &str = "<<";
+pub const MERGE_KEY: &str = "<<";
 pub(crate) const NOT_MERGEABLE: &str = "<< needs a mapping or a list of mappings";
 
 /// Error in a YAML text.

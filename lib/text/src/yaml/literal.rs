@@ -3,8 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::events::{Event, EventKind, Parser};
-use super::tree::MERGE_KEY;
-use crate::document::COLLECTION_VALUES;
+use crate::document::{COLLECTION_VALUES, MERGE_KEY};
 
 /// Maximum nesting, which bounds the recursion.
 const DEPTH_MAX: usize = 32;

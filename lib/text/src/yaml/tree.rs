@@ -10,14 +10,13 @@ use serde_json::{Map, Number, Value};
 
 use super::events::{Event, EventKind, Parser};
 use super::hints::syntax_hint;
+pub use crate::document::MERGE_KEY;
 use crate::document::{NOT_MERGEABLE, check_yaml};
 
 /// Tag that removes an inherited value.
 pub const RESET: &str = "!reset";
 /// Tag that replaces an inherited value instead of extending it.
 pub const OVERRIDE: &str = "!override";
-/// Key whose mappings provide the keys that a mapping lacks.
-pub const MERGE_KEY: &str = "<<";
 
 /// Value in a YAML text.
 #[derive(Debug)]
