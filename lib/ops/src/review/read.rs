@@ -466,10 +466,13 @@ async fn expiring_records(
     let first_after_cutoff = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
 
     // After compaction, the first record can be far behind the start of the log.
-    let only_deletes = |configs| limits::missing_policy("min.compaction.lag.ms", configs).is_some();
+    let compacts = |configs: &Settings| {
+        configs.contains_key("cleanup.policy")
+            && limits::missing_policy("min.compaction.lag.ms", configs).is_none()
+    };
     let compacted = wanted
         .into_iter()
-        .filter(|(name, _)| !state.facts.topic_configs.get(&*name.topic).is_some_and(only_deletes));
+        .filter(|(name, _)| state.facts.topic_configs.get(&*name.topic).is_some_and(compacts));
     let wanted = Vec::from_iter(compacted.map(|(name, _)| (name, OffsetSpec::Timestamp(0))));
     let oldest = client.offsets_now(&wanted, IsolationLevel::ReadUncommitted).await;
 
