@@ -204,9 +204,9 @@ fn feature_upgrade_shows_its_verdict_and_keeps_the_minimum_of_the_brokers() {
 fn file_for_a_running_dev_cluster_is_reviewed_and_can_be_undone() {
     let user = started("-n 1 --topic orders:1");
     user.produce("orders", 0..1);
-    let file = user.file("c.yaml", "topics: [{name: orders, configs: {retention.ms: 1}}]");
-    assert!(said(&user, &format!("dev up -d --file {file}"), 0).contains("older records will be deleted"));
-    assert_eq!(document(&user, "undo LAST_ID")["items"][0]["then"], "not set");
+    let file = user.file("c.yaml", "topics: [{name: orders, configs: {retention.ms: 30d}}]");
+    assert!(said(&user, &format!("dev up -d --file {file}"), 0).contains("retention.ms 7d (default) -> 30d"));
+    assert_eq!(document(&user, "undo LAST_ID --yes")["items"][0]["then"], "not set");
 }
 
 #[test]

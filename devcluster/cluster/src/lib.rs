@@ -86,7 +86,7 @@ pub use crate::secure::{
     Login, SecurityDir, add_user, admin_options, is_open_without_acls, renew_certificate, requires_login,
     write_login, write_strimzi_login,
 };
-pub use crate::spec::declared::Declared;
+pub use crate::spec::declared::{Declared, has_setting};
 pub use crate::spec::listen::{AdvertisedAddress, BadAddress, is_localhost};
 pub use crate::spec::naming::Naming;
 pub use crate::spec::scram_credential::ScramCredential;

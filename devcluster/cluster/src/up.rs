@@ -119,6 +119,7 @@ pub async fn up_and_report(
     };
     // The earlier cluster is deleted as late as possible, so that it survives a wrong option or a taken port.
     if let Some(proof) = replaced {
+        drop(registry::listen(&mut reserved.state.clone(), reserved.has_free_ports, &others)?);
         *deleted = delete(&proof, &lock, Deletion::Content)?;
     }
 

@@ -273,10 +273,12 @@ impl Inputs {
     /// Fails if a source cannot be read.
     pub async fn first_invalid(
         mut self,
-        encoder: &mut RecordEncoder,
+        mut encoder: Option<RecordEncoder>,
     ) -> Result<Option<(Origin, BadInput)>, Unreadable> {
         while self.receive().await? {
-            self.encode(encoder).await;
+            if let Some(encoder) = &mut encoder {
+                self.encode(encoder).await;
+            }
             let invalid = self.batch.drain(..).find_map(|input| Some((input.origin, input.record.err()?)));
             if invalid.is_some() {
                 return Ok(invalid);

@@ -29,6 +29,11 @@ impl Registry {
         !self.is_old_apicurio()
     }
 
+    /// Returns false if the registry takes a schema with other references for the version with the same text.
+    pub fn compares_references(&self) -> bool {
+        !self.is_old_apicurio()
+    }
+
     /// Asks Apicurio's own API if a subject has a compatibility rule. Its other API answers with a level in either case.
     pub(crate) async fn has_compatibility_rule(&self, subject: &str) -> Result<bool, Error> {
         let call = Call::get(format!("/registry/v2/groups/default/artifacts/{}/rules", segment(subject)));

@@ -164,6 +164,14 @@ class ApicurioSuite(SchemaExchange):
         self.assertEqual((0, [1, 2]), apply(ID, OPTIONAL))
         self.assertEqual((0, [1, 2]), apply(ID))
 
+    def test_file_that_changes_only_a_reference_is_refused_as_a_whole(self):
+        outer = {"subject": "outer", "references": [{"name": "Item", "subject": "items"}]}
+        outer["file"] = self.avro_file({"name": "item", "type": "Item"}, name="Outer")
+        for fields, exit_code in (((ID,), 0), ((ID, OPTIONAL), 1)):
+            file = self.cluster_file(outer, {"subject": "items", "file": self.avro_file(*fields)})
+            self.assertEqual(exit_code, self.cluster.kr("apply", file, check=False).returncode)
+            self.assertEqual([1], self.versions("items"))
+
     def test_kr_and_confluent_kafka_read_each_other(self):
         self.exchange("confluent-kafka", WITH_PREFIX)
 

@@ -172,6 +172,9 @@ pub async fn run(args: &ApplyArgs, context: &mut Context) -> Result<Exit, CliErr
     if let Some(path) = &args.plan_out {
         let cluster_id = cluster_identity(&client, &context.environment);
         let mut saved = SavedPlan::of(&client, cluster_id, planned.plan.planned.changes).await?;
+        if saved.has_schemas() {
+            saved.registry_urls = context.required_registry()?.urls();
+        }
         saved.passwords = planned.password_sources;
         saved.throttle = planned.throttle;
         saved.consequences = reviewed.verdict().consequences();

@@ -76,9 +76,22 @@ fn only_topics(mut file: Value, names: &[String]) -> Option<Value> {
         }
     }
 
-    // The schemas are needed only to encode records.
-    if file["records"].get(0).is_none() {
-        file.as_object_mut()?.remove("schemas");
+    // Other tests may have changed the registry, so it gets only the schemas that encode the records.
+    let records =
+        file["records"].as_array().into_iter().flatten().filter_map(|records| records["topic"].as_str());
+    let mut needed =
+        Vec::from_iter(records.flat_map(|topic| [format!("{topic}-key"), format!("{topic}-value")]));
+    let mut others = file["schemas"].as_array().cloned().unwrap_or_default();
+    let mut schemas = Vec::new();
+    while let Some(subject) = needed.pop() {
+        for mut schema in others.extract_if(.., |schema| schema["subject"] == subject) {
+            let references = schema["references"].as_array().into_iter().flatten();
+            needed.extend(references.filter_map(|to| to["subject"].as_str()).map(str::to_owned));
+            schema.as_object_mut()?.remove("compatibility");
+            schemas.push(schema);
+        }
     }
+    file["schemas"] = schemas.into();
+
     file["topics"].get(0).is_some().then_some(file)
 }

@@ -30,6 +30,7 @@ mod partition;
 mod process;
 mod ready;
 mod rebalance;
+mod record_files;
 mod refusals;
 mod renew;
 mod restart;

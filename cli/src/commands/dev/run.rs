@@ -65,7 +65,7 @@ pub struct RunArgs {
 pub async fn run(mut args: RunArgs, context: &mut Context) -> Result<Exit, CliError> {
     warn_of_visible_secrets(&args.shape.declarable.set, context);
     args.shape.resolve(context)?;
-    let files = args.files.read(args.shape.snapshot.is_none(), context)?;
+    let files = args.files.read(args.shape.snapshot.is_none(), context).await?;
     args.shape.add_files(files.as_ref())?;
     let mut signals = CommandSignals::take()
         .map_err(|error| CliError::internal("cannot handle signals").caused_by(error))?;

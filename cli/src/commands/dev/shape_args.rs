@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use kr_devcluster::{
-    AdvertisedAddress, Profile, RegistryChoice, Spec, State, TopicSpec, parse_cluster_id,
+    AdvertisedAddress, Profile, RegistryChoice, Spec, State, TopicSpec, has_setting, parse_cluster_id,
     parse_feature_level, too_few_brokers, without_effect,
 };
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION, split_name_and_level};
@@ -157,21 +157,21 @@ impl ShapeArgs {
                     CliError::usage("the section schemas needs a registry").hint("omit --no-schema-registry")
                 );
             }
-            self.of_files.as_mut().map_or(&mut self.declarable, |file| &mut file.options).registry.turn_on();
+            self.options_of_files().registry.turn_on();
         }
 
         // Otherwise test data would stop loading, or vanish, once it is a week old.
-        let keys = [RETENTION, "log.retention.minutes", "log.retention.hours"];
-        if files.may_bring_old_records()
-            && !self.properties().any(|property| keys.contains(&property.key.as_str()))
-        {
-            self.declarable.set.push(Property {
-                node: None,
-                key: RETENTION.to_owned(),
-                value: "-1".to_owned(),
-            });
+        let given = set_option::of_node(&Vec::from_iter(self.properties().cloned()), None);
+        if files.needs_endless_retention() && !has_setting(&given, RETENTION) {
+            let endless = Property { node: None, key: RETENTION.to_owned(), value: "-1".to_owned() };
+            self.options_of_files().set.push(endless);
         }
         Ok(())
+    }
+
+    /// Returns the section `dev`, or the command line if the files have none.
+    fn options_of_files(&mut self) -> &mut DeclarableArgs {
+        self.of_files.as_mut().map_or(&mut self.declarable, |file| &mut file.options)
     }
 
     /// Returns the properties of the files, and then those of the command line.

@@ -1,13 +1,12 @@
 //! Loads the records and offsets of cluster files and archives into a local cluster.
 //!
 //! Records go only into topics that never had any, and offsets only where a group has none. So starting a cluster again
-//! with the same files changes nothing. Files are checked before their first record is written. After a load that was
+//! with the same files changes nothing. Files are [checked](super::record_files) before the start. After a load that was
 //! interrupted nonetheless, the next one fails: others may have written to the topic since, so it cannot be repeated.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use kr_client::admin::{NewOffset, OffsetSpec, TopicPartition};
 use kr_client::cluster_view::Topic;
@@ -16,13 +15,9 @@ use kr_devcluster::{ClusterDir, Load, Loads, State, admin_options};
 use kr_maps::CollectMap;
 use kr_ops::apply::FilePlan;
 use kr_ops::apply::positions::{at, file_error};
-use kr_ops::manifest::{GroupOffset, Loaded, OffsetPosition, Origin, RecordFile};
+use kr_ops::manifest::{GroupOffset, OffsetPosition, Origin, RecordFile};
 use kr_ops::topic::measure::all_partitions;
-use kr_records::format::unescape;
-use kr_records::input::{Cut, InputRules, Inputs, JsonLayout, LONGEST_BYTES, Source};
-use kr_records::key_field::KeyField;
-use kr_records::recipe::Recipe;
-use kr_records::schemas::{EncoderOptions, NamedSchema, RecordEncoder, RecordField, SchemaChoice};
+use kr_records::schemas::RecordField;
 use kr_registry::{Registry, Version};
 use kr_text::list::first_few;
 use kr_text::message::Level;
@@ -38,24 +33,6 @@ use crate::context::dev_clusters::up_error;
 use crate::inputs::cluster_files::NAMES_MAX;
 use crate::process::ask::Terminal;
 use crate::process::io::{CapturedOutput, Io};
-
-/// Fails if a record file cannot be opened, or if its `key_field` is no path.
-pub(super) fn check_files(loaded: &Loaded) -> Result<(), CliError> {
-    for (records, origin) in loaded.manifest.records.iter().zip(&loaded.record_origins) {
-        if let Err(error) = std::fs::metadata(&records.path) {
-            return Err(file_error(
-                origin.key("file").error(format!("cannot read {}: {error}", records.path.display())),
-            ));
-        }
-        key_field(records, origin)?;
-    }
-    Ok(())
-}
-
-fn key_field(records: &RecordFile, origin: &Origin) -> Result<Option<KeyField>, CliError> {
-    let parsed = records.key_field.as_deref().map(str::parse::<KeyField>).transpose();
-    parsed.map_err(|reason| file_error(origin.key("key_field").error(reason)))
-}
 
 /// Cluster to which the plan of files was applied.
 pub(super) struct Destination<'a> {
@@ -74,20 +51,6 @@ impl Destination<'_> {
             let older = self.plan.planned.older_versions.iter().find(|older| older.subject == subject);
             Some((field, subject, older.map_or(Version::Latest, |older| Version::Number(older.version))))
         })
-    }
-
-    async fn encoder(&self, topic: &Arc<str>) -> Result<RecordEncoder, CliError> {
-        let mut options = EncoderOptions { registry: self.registry.clone(), ..EncoderOptions::default() };
-        if let Some(registry) = &self.registry {
-            for (field, subject, version) in self.schemas(topic) {
-                let schema = NamedSchema::of_subject(registry, &subject, version).await?;
-                options.rules[field].schema = SchemaChoice::Registered(schema);
-            }
-        }
-
-        let mut encoder = RecordEncoder::new(options);
-        encoder.prepare(topic).await.map_err(|error| CliError::failed(error.to_string()))?;
-        Ok(encoder)
     }
 }
 
@@ -119,7 +82,9 @@ pub(super) async fn load(
     }
     if !skipped.is_empty() {
         let files = first_few(&skipped, NAMES_MAX);
-        context.status(format!("skipped {files}: records are loaded only into topics that never had any"));
+        context.status(format!(
+            "skipped {files}: records are loaded only into topics that never had any, or with --fresh"
+        ));
     }
 
     let mut groups: BTreeMap<&str, BTreeMap<TopicPartition, NewOffset>> = BTreeMap::new();
@@ -143,11 +108,6 @@ async fn load_topic(
     loads: &mut Loads,
     context: &mut Context,
 ) -> Result<(), CliError> {
-    for (records, origin) in files {
-        let key_field = key_field(records, origin)?;
-        check_records(destination, records, key_field).await.map_err(|error| at(error, origin))?;
-    }
-
     let load = load_of(topic);
     loads.begin(&load).map_err(up_error)?;
     for (records, origin) in files {
@@ -160,48 +120,6 @@ async fn load_topic(
         }
     }
     loads.end(&load).map_err(up_error)
-}
-
-/// Fails if a file of JSON has a part that is no record, or that does not fit its schema.
-async fn check_records(
-    destination: &Destination<'_>,
-    records: &RecordFile,
-    key_field: Option<KeyField>,
-) -> Result<(), CliError> {
-    let encoded = Vec::from_iter(destination.schemas(&records.topic).map(|(field, ..)| field));
-    if !records.is_json && key_field.is_none() && encoded.is_empty() {
-        return Ok(());
-    }
-
-    let topic = Arc::from(records.topic.as_str());
-    let mut encoder = destination.encoder(&topic).await?;
-    let encodes_values = encoded.contains(&RecordField::Value);
-    let json_layout = match encodes_values {
-        _ if records.key_delimiter.is_some() => JsonLayout::Lines,
-        _ if records.is_json || encoder.refuses_arrays(&topic) => JsonLayout::ValuesAndArrays,
-        true => JsonLayout::Values,
-        false => JsonLayout::Documents,
-    };
-    let key_delimiter =
-        records.key_delimiter.as_deref().map(unescape).transpose().map_err(CliError::usage)?;
-
-    let is_json = records.is_json;
-    let recipe = Recipe {
-        topic: Some(topic),
-        is_json,
-        key_field,
-        key_delimiter,
-        encodes_values,
-        json_layout,
-        ..Recipe::default()
-    };
-    let rules = InputRules { cut: Cut::Delimiter(b"\n".to_vec()), recipe, keeps_raw: false };
-    let inputs = Inputs::read(vec![Source::File(records.path.clone())], rules, Box::new(|| LONGEST_BYTES));
-    match inputs.first_invalid(&mut encoder).await {
-        Ok(None) => Ok(()),
-        Ok(Some((origin, reason))) => Err(CliError::failed(format!("{origin}: {reason}"))),
-        Err(error) => Err(CliError::failed(error.to_string()).caused_by(error.source)),
-    }
 }
 
 fn load_of(topic: &Topic) -> Load {

@@ -117,7 +117,7 @@ impl UpArgs {
 pub async fn run_with_files(mut args: UpArgs, context: &mut Context) -> Result<Exit, CliError> {
     let began = Instant::now();
     let is_on_line = selected_cluster(args.name.name.as_deref(), context)?.is_some();
-    let mut files = args.files.read(false, context)?;
+    let mut files = args.files.read(false, context).await?;
 
     // A variable may be left over from another project.
     let declared_name = files.as_ref().and_then(|files| files.declared.as_ref()?.name.clone());
@@ -134,7 +134,7 @@ pub async fn run_with_files(mut args: UpArgs, context: &mut Context) -> Result<E
         }
         // A cluster that starts from a snapshot is not new.
         if args.shape.snapshot.is_none() {
-            files.prepare_for(args.name.as_str(), args.fresh, context)?;
+            files.prepare_for(args.name.as_str(), is_on_line, args.fresh, context)?;
         }
     }
     start_and_announce(args, files, began, context).await

@@ -228,7 +228,7 @@ pub fn select_sections(
     }
 
     if !manifest.records.is_empty() || !manifest.offsets.is_empty() {
-        context.status("records and offsets are loaded only by `kr dev up --file` and `kr dev run --file`");
+        context.status("skipped records and offsets: they are test data for a local cluster");
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::error::PlanError;
-use super::inherit::{inheriting, replaced_declaration};
+use super::inherit::{inheriting, kept_properties, replaced_declaration};
 use super::properties::{is_deployment_property, paused_intervals};
 use super::{first_port, plan, rack};
 use crate::spec::declared::{Declared, DeclaredOption};
@@ -137,9 +137,7 @@ pub fn reconfiguration(spec: &Spec, state: &State) -> Result<Option<Reconfigurat
     let wanted = inheriting(spec, state);
     let added = state.brokers().count()..new_cluster(&wanted)?.brokers().count();
 
-    let mut properties = state.properties.clone();
-    let replaced = replaced_declaration(spec, state);
-    properties.retain(|name, _| !replaced.settings.contains(name));
+    let mut properties = kept_properties(spec, state);
     properties.extend(spec.properties.clone());
 
     let is_same =

@@ -1,15 +1,25 @@
 //! Options of the cluster that replaces another one with `--fresh`. It keeps all that a restart keeps, except the data and the id.
 
+use std::collections::BTreeMap;
+
 use kr_kafka::features::{KRAFT_VERSION, METADATA_VERSION};
 
 use crate::plan::node_ids::{self, DEFAULT_NODES, default_controllers};
-use crate::spec::declared::{Declared, DeclaredOption};
+use crate::spec::declared::{Declared, DeclaredOption, has_setting};
 use crate::spec::{Layout, RegistryChoice, Spec};
 use crate::state_file::State;
 
 /// Returns the options of an earlier file that no longer apply, because the start has a file of its own.
 pub(crate) fn replaced_declaration(spec: &Spec, state: &State) -> Declared {
     spec.declared.as_ref().and(state.declared.clone()).unwrap_or_default()
+}
+
+/// Returns the properties of a cluster that neither these options nor their file replace.
+pub(crate) fn kept_properties(spec: &Spec, state: &State) -> BTreeMap<String, String> {
+    let mut properties =
+        if spec.declared.is_some() { state.undeclared_properties() } else { state.properties.clone() };
+    properties.retain(|name, _| !has_setting(&spec.properties, name));
+    properties
 }
 
 /// Adds the options of a cluster that these lack.
@@ -49,8 +59,7 @@ pub(crate) fn inheriting(spec: &Spec, state: &State) -> Spec {
             Some(if keeps_ports && port != 0 { RegistryChoice::OnPort(port) } else { RegistryChoice::On });
     }
 
-    new.properties = state.properties.clone();
-    new.properties.retain(|name, _| !replaced.settings.contains(name));
+    new.properties = kept_properties(spec, state);
     if new.port != first_port {
         new.properties.remove("advertised.listeners");
     }

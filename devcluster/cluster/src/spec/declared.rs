@@ -1,13 +1,15 @@
 //! The options that a cluster file decides. A cluster remembers them, so that one that leaves the file returns to its default.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use kr_kafka::configs::TOPIC_KEYS;
 use kr_kafka::features::METADATA_VERSION;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::spec::Spec;
+use crate::state_file::State;
 
 /// Option that a file can have, besides its settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, JsonSchema, Serialize, Deserialize)]
@@ -30,6 +32,23 @@ pub struct Declared {
     pub file: PathBuf,
     pub(crate) options: BTreeSet<DeclaredOption>,
     pub(crate) settings: BTreeSet<String>,
+}
+
+/// Returns true if properties have this one, or the same in another unit.
+pub fn has_setting(properties: &BTreeMap<String, String>, name: &str) -> bool {
+    let units = TOPIC_KEYS.iter().map(|key| key.synonyms).find(|names| names.contains(&name));
+    units.unwrap_or(&[name]).iter().any(|name| properties.contains_key(*name))
+}
+
+impl State {
+    /// Returns the properties that come from no file.
+    pub fn undeclared_properties(&self) -> BTreeMap<String, String> {
+        let mut properties = self.properties.clone();
+        properties.retain(|name, _| {
+            self.declared.as_ref().is_none_or(|declared| !declared.settings.contains(name))
+        });
+        properties
+    }
 }
 
 impl Declared {
@@ -68,12 +87,10 @@ impl Spec {
             self.racks.clone_from(&of_file.racks);
             declared.options.insert(Racks);
         }
-        for (name, value) in &of_file.properties {
-            if !self.properties.contains_key(name) {
-                self.properties.insert(name.clone(), value.clone());
-                declared.settings.insert(name.clone());
-            }
-        }
+        let mut settings = of_file.properties.clone();
+        settings.retain(|name, _| !has_setting(&self.properties, name));
+        declared.settings.extend(settings.keys().cloned());
+        self.properties.extend(settings);
         Self { declared: Some(declared), ..self }
     }
 }

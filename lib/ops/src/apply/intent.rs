@@ -75,7 +75,9 @@ pub async fn of(
                 let names: Vec<&str> = names.iter().map(String::as_str).collect();
                 change::Change::DeleteTopics(existing_with_usage(client, workers, &names).await?)
             }
-            _ => step(batch, cluster, schema_diffs, password),
+            Stage::Schemas => new_versions(batch, schema_diffs),
+            Stage::Compatibility | Stage::FirstCompatibility => new_levels(batch),
+            _ => step(batch, cluster, password),
         });
     }
     Ok(Intent {
@@ -98,15 +100,29 @@ fn grown(batches: &[Batch]) -> BTreeMap<String, (i32, usize)> {
     grown.collect_map()
 }
 
+fn new_versions(batch: &Batch, diffs: &BTreeMap<String, String>) -> change::Change {
+    let version = |change: &Change| {
+        let Change::RegisterSchema(new) = change else { return None };
+        Some((new.clone(), diffs.get(&new.subject).cloned()))
+    };
+    change::Change::AddVersions(batch.changes.iter().filter_map(version).collect())
+}
+
+fn new_levels(batch: &Batch) -> change::Change {
+    let level = |change| {
+        let Change::SetCompatibility { subject, before, after, .. } = change else { return None };
+        Some(CompatibilityLevel {
+            subject: Some(subject.clone()),
+            target: subject,
+            before,
+            after: Some(after),
+        })
+    };
+    change::Change::SetCompatibility(batch.changes.iter().cloned().filter_map(level).collect())
+}
+
 /// Returns the step of a batch whose changes contain all that the review needs.
-fn step(
-    batch: &Batch,
-    cluster: &Manifest,
-    schema_diffs: &BTreeMap<String, String>,
-    password: &dyn Fn(&str) -> Password,
-) -> change::Change {
-    let mut versions = Vec::new();
-    let mut levels = Vec::new();
+fn step(batch: &Batch, cluster: &Manifest, password: &dyn Fn(&str) -> Password) -> change::Change {
     let mut acls = Vec::new();
     let mut topics = Vec::new();
     let mut increases = Vec::new();
@@ -118,16 +134,6 @@ fn step(
     for change in batch.changes.iter().cloned() {
         let may_be_unchanged = change.may_change_nothing();
         match change {
-            Change::RegisterSchema(new) => {
-                let diff = schema_diffs.get(&new.subject).cloned();
-                versions.push((new, diff));
-            }
-            Change::SetCompatibility { subject, before, after, .. } => levels.push(CompatibilityLevel {
-                subject: Some(subject.clone()),
-                target: subject,
-                before,
-                after: Some(after),
-            }),
             Change::AddAcl(acl) | Change::RemoveAcl(acl) => acls.push(acl),
             Change::CreateTopic { name, topic } => topics.push(new_topic(&name, &topic)),
             Change::SetPartitions { topic, before, after, assignment } => increases.push(PartitionIncrease {
@@ -150,13 +156,12 @@ fn step(
             }
             Change::DeleteCredential { user, mechanism, .. } => deleted_credentials.push((user, mechanism)),
             Change::SetConfig { .. } | Change::SetReplicas { .. } | Change::DeleteTopic { .. } => {}
+            Change::RegisterSchema(_) | Change::SetCompatibility { .. } => {}
         }
     }
 
     let known_acls = || cluster.acls.iter().flatten().map(|acl| (acl.clone(), ())).collect();
     match batch.stage {
-        Stage::Compatibility | Stage::FirstCompatibility => change::Change::SetCompatibility(levels),
-        Stage::Schemas => change::Change::AddVersions(versions),
         Stage::CreateCredentials | Stage::ReplaceCredentials => {
             change::Change::SetCredentials(new_credentials)
         }
@@ -170,8 +175,12 @@ fn step(
         }
         Stage::Partitions => change::Change::AddPartitions(increases),
         Stage::Configs => change::Change::SetConfigs(batch.configs.clone(), ConfigTarget::to_string),
-        Stage::Replicas | Stage::DeleteTopics => {
-            unreachable!("the steps of these stages need the state of the cluster")
+        Stage::Replicas
+        | Stage::DeleteTopics
+        | Stage::Schemas
+        | Stage::Compatibility
+        | Stage::FirstCompatibility => {
+            unreachable!("these stages have steps of their own")
         }
     }
 }

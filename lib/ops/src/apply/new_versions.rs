@@ -87,6 +87,19 @@ impl CheckedVersions {
         }
 
         let source = new.source();
+        if source.is_none()
+            && !registry.compares_references()
+            && registry.find(subject, &schema).await?.is_some()
+        {
+            let message = format!(
+                "the registry cannot give \"{subject}\" a version that differs only in its references"
+            );
+            let failure = Failure::new("UNSUPPORTED", subject, message)
+                .hint("change the text of that schema too, or upgrade the registry");
+            self.rejected.push((Object::Subject(subject.clone()), failure));
+            return Ok(());
+        }
+
         let mut check = unless_refused(registry.check(subject, (&schema, source.as_ref()), new_level).await)?;
         // A user who may not read the level may still ask the registry.
         if let (None, Some(source), None) = (&check, &source, new_level) {

@@ -34,6 +34,9 @@ pub struct SavedPlan {
     kind: String,
     /// Cluster for which the plan was made.
     pub cluster_id: Option<String>,
+    /// URLs of the registry for which the plan was made, if it has schemas.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub registry_urls: Vec<String>,
     /// Changes in the order of the plan.
     pub changes: Vec<Change>,
     /// Ids of the existing topics that change, if the cluster has ids.
@@ -67,6 +70,7 @@ impl SavedPlan {
         Ok(Self {
             kind: Self::KIND.to_owned(),
             cluster_id,
+            registry_urls: Vec::new(),
             topic_ids: topic_ids(client, &changes).await?,
             changes,
             passwords: BTreeMap::new(),
@@ -127,6 +131,16 @@ impl SavedPlan {
         registry: Option<&Registry>,
         cluster: &Manifest,
     ) -> Result<Vec<Change>, OpsError> {
+        let urls = registry.map(Registry::urls).unwrap_or_default();
+        if self.has_schemas() && !urls.iter().any(|url| self.registry_urls.contains(url)) {
+            let why = format!(
+                "it was made for the registry {}, but this is {}",
+                self.registry_urls.join(","),
+                urls.join(",")
+            );
+            return Err(refused(why).hint("select the registry for which it was made"));
+        }
+
         let ids = topic_ids(client, &self.changes).await?;
         let (mut due, mut outdated) = match registry {
             Some(registry) => Box::pin(subjects::due(registry, &self.changes)).await?,
@@ -134,7 +148,7 @@ impl SavedPlan {
         };
         for change in &self.changes {
             let object = change.object();
-            if matches!(object, Object::Subject(_)) && registry.is_some() {
+            if matches!(object, Object::Subject(_)) {
                 continue;
             }
 

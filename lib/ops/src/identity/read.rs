@@ -13,7 +13,7 @@ use kr_registry::{Deleted, Registry, Version};
 
 use super::evidence::{Found, Identity};
 use super::{replicas, transactions};
-use crate::change::{Change, record_steps};
+use crate::change::{Change, GroupOffsets, record_steps};
 use crate::target::Target;
 use crate::topic::lookup::is_unknown;
 use crate::topic::measure::{Ends, all_partitions};
@@ -84,11 +84,7 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
                 targets.extend(under_way.keys().cloned().map(Target::Partition))
             }
             Change::CreateGroups(groups) | Change::SetOffsets(groups) => {
-                for group in groups {
-                    let partitions = group.offsets.iter().map(|edit| edit.partition.clone());
-                    targets
-                        .extend(partitions.map(|partition| Target::Offset(group.group.clone(), partition)));
-                }
+                targets.extend(groups.iter().flat_map(offsets_of))
             }
             Change::DeleteGroups(groups) => {
                 targets.extend(groups.iter().map(|group| Target::Group(group.group.clone())))
@@ -136,6 +132,10 @@ pub(super) fn targets(changes: &[Change]) -> BTreeSet<Target> {
         }
     }
     targets
+}
+
+fn offsets_of(group: &GroupOffsets) -> impl Iterator<Item = Target> {
+    group.offsets.iter().map(|edit| Target::Offset(group.group.clone(), edit.partition.clone()))
 }
 
 async fn of_brokers(client: &Client, changes: &[Change], targets: &BTreeSet<Target>) -> Found {

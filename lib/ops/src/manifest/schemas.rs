@@ -3,6 +3,7 @@
 //! An import that no reference names is read from its file, and gets a subject of its own, as with `kr schema register`.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use kr_registry::files::{self, Loader, LocalSchema};
 use kr_registry::{in_context_of, ordered_imports};
@@ -47,19 +48,13 @@ pub(crate) fn load(
     loaded: &Loaded,
     of_registry: ReferencedSchemas,
 ) -> Result<Vec<NewVersion>, Vec<FileError>> {
-    let Some(declared) = &loaded.manifest.schemas else { return Ok(Vec::new()) };
-    let mut walk = Walk {
-        loaded,
-        declared,
-        known: of_registry,
-        open: Vec::new(),
-        visited: BTreeSet::new(),
-        ordered: Vec::new(),
-        positions: BTreeMap::new(),
-        mistakes: Vec::new(),
-    };
-    declared.keys().for_each(|subject| walk.visit(subject));
+    let Some(walk) = Walk::through(loaded, of_registry) else { return Ok(Vec::new()) };
     if walk.mistakes.is_empty() { Ok(walk.ordered) } else { Err(walk.mistakes) }
+}
+
+/// Returns the valid schemas that need none of the registry, by subject.
+pub fn parsed(loaded: &Loaded) -> BTreeMap<String, Arc<Schema>> {
+    Walk::through(loaded, ReferencedSchemas::new()).map(|walk| walk.parsed).unwrap_or_default()
 }
 
 struct Walk<'a> {
@@ -72,10 +67,28 @@ struct Walk<'a> {
     ordered: Vec<NewVersion>,
     /// Index of each subject in `ordered`.
     positions: BTreeMap<String, usize>,
+    parsed: BTreeMap<String, Arc<Schema>>,
     mistakes: Vec<FileError>,
 }
 
 impl<'a> Walk<'a> {
+    fn through(loaded: &'a Loaded, of_registry: ReferencedSchemas) -> Option<Self> {
+        let declared = loaded.manifest.schemas.as_ref()?;
+        let mut walk = Self {
+            loaded,
+            declared,
+            known: of_registry,
+            open: Vec::new(),
+            visited: BTreeSet::new(),
+            ordered: Vec::new(),
+            positions: BTreeMap::new(),
+            parsed: BTreeMap::new(),
+            mistakes: Vec::new(),
+        };
+        declared.keys().for_each(|subject| walk.visit(subject));
+        Some(walk)
+    }
+
     fn visit(&mut self, subject: &'a str) {
         let Some(schema) = self.declared.get(subject) else { return };
         let origin = &self.loaded.origins[&Object::Subject(subject.to_owned())];
@@ -130,6 +143,7 @@ impl<'a> Walk<'a> {
         let references = references_of(&local.schema, &local, subject, &given, true);
         self.add(subject, &local.schema, local.text.clone(), references, origin)?;
 
+        self.parsed.insert(subject.to_owned(), local.schema);
         let imports = [imports, local.imports].concat();
         self.known
             .insert((subject.to_owned(), None), Referenced { version: None, text: local.text, imports });

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kr_client::Client;
 use kr_client::admin::{ConfigEdit, ConfigSource, ConfigSynonym, ConfigTarget};
 use kr_kafka::configs::{TOPIC_KEYS, broker_key};
-use kr_kafka::topic_name::system_owner;
+use kr_kafka::topic_name::{SCHEMAS, is_internal};
 
 use super::{Reviewed, read};
 use crate::change::Change;
@@ -58,7 +58,11 @@ async fn inherited_changes(
         return Ok(Vec::new());
     }
 
-    let topics = client.list_topics().await?.into_iter().filter(|topic| system_owner(&topic.name).is_none());
+    let topics = client
+        .list_topics()
+        .await?
+        .into_iter()
+        .filter(|topic| !is_internal(&topic.name) && topic.name != SCHEMAS);
     let targets = Vec::from_iter(topics.map(|topic| ConfigTarget::Topic(topic.name)));
     let mut changes = Vec::new();
     for (target, configs) in edit::describe(client, &targets).await? {

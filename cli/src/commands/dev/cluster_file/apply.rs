@@ -100,7 +100,7 @@ impl ClusterFiles {
         let options = PlanOptions { given_passwords, ..PlanOptions::default() };
         let mut plan =
             FilePlan::of_files(&client, registry.clone(), std::mem::take(&mut self.loaded), options).await;
-        require_no_failure(&[plan.unread.clone(), plan.errors()].concat(), context)?;
+        self.require_no_failure(&[plan.unread.clone(), plan.errors()].concat(), context)?;
         notes_of_older_versions(&plan.planned).for_each(|note| context.note(note));
 
         self.select_changes(&mut plan.planned, dir, context)?;
@@ -112,7 +112,7 @@ impl ClusterFiles {
             .await?;
         let servers = Servers { client: Some(client.clone()), registry: registry.clone(), connect: None };
         let mut sent = ChangeRun::send_to_dev_cluster(context, &servers, reviewed, self.is_new).await?;
-        require_no_failure(&plan.results(&mut sent).1, context)?;
+        self.require_no_failure(&plan.results(&mut sent).1, context)?;
 
         test_data::load_archives(&client, &self.archives, (dir, &state), &mut loads, context).await?;
         let destination = Destination { client: &client, registry, plan: &plan };
@@ -144,7 +144,7 @@ impl ClusterFiles {
             local_copy::limit_replicas(&mut loaded.manifest, &brokers(state));
             local_copy::remove_unsupported(&mut loaded.manifest);
             let mut plan = FilePlan::of_files(&client, registry, loaded, PlanOptions::default()).await;
-            require_no_failure(&plan.unread, context)?;
+            self.require_no_failure(&plan.unread, context)?;
             self.review(&mut plan, &client, &|_| Password::Deferred(PasswordSource::default()), context)
                 .await?;
         }
@@ -175,7 +175,7 @@ impl ClusterFiles {
             only_compares: false,
         };
         let intent = plan.steps(client, inputs, context).await?;
-        require_no_failure(&plan.errors(), context)?;
+        self.require_no_failure(&plan.errors(), context)?;
 
         let reviewed = ChangeRun::review_for_dev_cluster(client, intent).await?;
         let files =
@@ -185,6 +185,20 @@ impl ClusterFiles {
             &format!("run `kr apply {files} --yes` while the cluster runs"),
         )?;
         Ok(reviewed)
+    }
+
+    fn require_no_failure(&self, failures: &[Failure], context: &mut Context) -> Result<(), CliError> {
+        if failures.is_empty() {
+            return Ok(());
+        }
+        context.print_failures(failures);
+
+        let error = CliError::failed("cannot apply the files to the cluster");
+        Err(if self.is_new {
+            error
+        } else {
+            error.hint("if only the existing data is in the way, delete it all with --fresh")
+        })
     }
 
     /// Removes from the files what this cluster cannot have, and names it.
@@ -228,14 +242,6 @@ async fn unless_interrupted<T>(
         outcome = Box::pin(work) => outcome,
         _ = interruption => Err(CliError::new(Kind::Interrupted, "interrupted before the cluster was ready")),
     }
-}
-
-fn require_no_failure(failures: &[Failure], context: &mut Context) -> Result<(), CliError> {
-    if failures.is_empty() {
-        return Ok(());
-    }
-    context.print_failures(failures);
-    Err(CliError::failed("cannot apply the files to the cluster"))
 }
 
 fn refuse_losses(losses: &[String], way_to_accept: &str) -> Result<(), CliError> {

@@ -5,14 +5,15 @@
 mod apply;
 mod logins;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use kr_copy::archive::is_archive;
-use kr_devcluster::State;
+use kr_devcluster::{State, has_setting};
 use kr_ops::manifest::{Loaded, Manifest, check};
 use kr_ops::passwords::{PasswordSource, Passwords};
 
-use super::test_data;
+use super::record_files;
+use super::shape_args::RETENTION;
 use crate::commands::prelude::*;
 use crate::context::dev_clusters::cluster_directory;
 use crate::inputs::cluster_files::{EnvFileArgs, load_to_copy, passwords, report, require_none};
@@ -46,11 +47,28 @@ pub(super) struct ClusterFiles {
     is_new: bool,
     /// State of a cluster that keeps its data, before this command.
     earlier: Option<State>,
+    /// True if the user has given the cluster a retention on a command line.
+    has_own_retention: bool,
 }
 
 impl FileArgs {
+    /// Returns true if a cluster has all that these options would give it.
+    pub(super) fn are_applied_to(&self, state: &State) -> bool {
+        let is_applied = |path: &PathBuf| {
+            state
+                .declared
+                .as_ref()
+                .is_some_and(|declared| path.canonicalize().is_ok_and(|path| path == declared.file))
+        };
+        self.files.iter().all(is_applied) && self.variables.refuse().is_ok()
+    }
+
     /// Reads the files and their passwords, so that a mistake is reported before a cluster starts.
-    pub(super) fn read(&self, is_new: bool, context: &mut Context) -> Result<Option<ClusterFiles>, CliError> {
+    pub(super) async fn read(
+        &self,
+        is_new: bool,
+        context: &mut Context,
+    ) -> Result<Option<ClusterFiles>, CliError> {
         let (archives, paths): (Vec<_>, Vec<_>) =
             self.files.iter().cloned().partition(|path| is_archive(path));
         if paths.is_empty() {
@@ -70,7 +88,7 @@ impl FileArgs {
         if let Some(declared) = &mut declared {
             set_option::resolve(&mut declared.options.set, context)?;
         }
-        test_data::check_files(&loaded)?;
+        record_files::check(&loaded).await?;
 
         let mut passwords = Passwords::new();
         for name in passwords::given(&loaded, context)? {
@@ -79,7 +97,15 @@ impl FileArgs {
                 Err(error) => context.note(format!("{}; `kr dev` generates one", error.message)),
             }
         }
-        Ok(Some(ClusterFiles { declared, loaded, paths, archives, passwords, is_new, earlier: None }))
+        Ok(Some(ClusterFiles {
+            declared,
+            loaded,
+            paths,
+            archives,
+            passwords,
+            is_new,
+            ..ClusterFiles::default()
+        }))
     }
 }
 
@@ -89,10 +115,11 @@ impl ClusterFiles {
         Self { loaded, is_new: true, ..Self::default() }
     }
 
-    /// Looks at the cluster of `kr dev up` before it starts.
+    /// Looks at the cluster of `kr dev up` before it starts. `is_chosen` is true if the command line has its name.
     pub(super) fn prepare_for(
         &mut self,
         name: &str,
+        is_chosen: bool,
         is_fresh: bool,
         context: &mut Context,
     ) -> Result<(), CliError> {
@@ -100,14 +127,24 @@ impl ClusterFiles {
         let earlier = cluster_directory(context, name).ok().and_then(|dir| dir.state().ok()?);
         self.is_new = is_fresh || earlier.is_none();
 
-        // A file that has lost its whole section declares no option any more.
-        let is_given = |file: &&PathBuf| {
-            self.paths.iter().any(|path| path.canonicalize().is_ok_and(|path| file.starts_with(path)))
-        };
-        let earlier_file =
-            earlier.as_ref().and_then(|state| Some(&state.declared.as_ref()?.file)).filter(is_given);
-        if let (None, Some(file)) = (&self.declared, earlier_file) {
-            self.declared = Some(DeclaredCluster { file: file.clone(), ..DeclaredCluster::default() });
+        self.has_own_retention =
+            earlier.as_ref().is_some_and(|state| has_setting(&state.undeclared_properties(), RETENTION));
+
+        if let Some(file) = earlier.as_ref().and_then(|state| Some(&state.declared.as_ref()?.file)) {
+            if self.has_file(file) {
+                // A file that has lost its whole section declares no option any more.
+                self.declared.get_or_insert_with(|| DeclaredCluster {
+                    file: file.clone(),
+                    ..DeclaredCluster::default()
+                });
+            } else if !is_chosen
+                && file.exists()
+                && self.declared.as_ref().map_or(is_fresh, |own| own.name.is_none())
+            {
+                let message = format!("cluster \"{name}\" belongs to {}", file.display());
+                return Err(CliError::new(Kind::Refused, message)
+                    .hint(format!("give this project a name of its own with `dev: {{name: NAME}}`, or take the cluster with --name {name}")));
+            }
         }
 
         if is_fresh && earlier.is_some() {
@@ -126,10 +163,16 @@ impl ClusterFiles {
         self.loaded.manifest.has_schemas()
     }
 
-    /// Returns true if a new cluster gets records with their own timestamps, which may be older than its retention.
-    pub(super) fn may_bring_old_records(&self) -> bool {
-        self.is_new
-            && (!self.archives.is_empty()
-                || self.loaded.manifest.records.iter().any(|records| records.is_json))
+    /// Returns true if this real path is one of the files, or is in one of the folders.
+    fn has_file(&self, file: &Path) -> bool {
+        self.paths.iter().any(|path| path.canonicalize().is_ok_and(|path| file.starts_with(path)))
+    }
+
+    /// Returns true if the cluster gets records with their own timestamps, which may be older than the default retention. Only
+    /// a section `dev` changes the settings of an existing cluster.
+    pub(super) fn needs_endless_retention(&self) -> bool {
+        let has_timestamps =
+            !self.archives.is_empty() || self.loaded.manifest.records.iter().any(|records| records.is_json);
+        has_timestamps && !self.has_own_retention && (self.is_new || self.declared.is_some())
     }
 }

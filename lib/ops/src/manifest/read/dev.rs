@@ -4,7 +4,7 @@ use kr_text::interpolation::Interpolator;
 use serde_json::{Value, json};
 
 use super::field::{Field, Parsed};
-use super::loaded::Loaded;
+use super::loaded::{DevSection, Loaded};
 use super::sections::configs;
 use super::variables;
 use crate::manifest::origin::{FileError, Origin};
@@ -24,17 +24,6 @@ const OPTIONS: [&str; 9] = [
 
 /// Options that reach beyond this machine, or that delete data.
 const FORBIDDEN: [&str; 5] = ["listen", "advertise", "container", "fresh", "ephemeral"];
-
-/// Description of a local cluster.
-#[derive(Clone, Debug)]
-pub struct DevSection {
-    /// Position of the section.
-    pub origin: Origin,
-    /// Keys with their values. The elements of a list are joined by commas.
-    pub options: Vec<(&'static str, String)>,
-    /// Broker properties with their values.
-    pub settings: Vec<(String, String)>,
-}
 
 /// Moves the section out of a document, so that its mistakes and variables stop no command that ignores it.
 pub(super) fn take(loaded: &mut Loaded, document: &mut Value, origin: &Origin, variables: &Interpolator) {

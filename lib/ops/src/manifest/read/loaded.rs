@@ -9,7 +9,6 @@ use kr_kafka::topic_name::is_internal;
 use kr_text::list::comma_separated;
 
 use super::budget::{Budget, Limit};
-use super::dev::DevSection;
 use super::field::{Field, Parsed};
 use super::variables::DefaultsByPath;
 use crate::manifest::model::{DeclaredSchema, Manifest, Object, Section, Topic, User};
@@ -20,6 +19,17 @@ use crate::used_defaults::UsedDefaults;
 
 /// Maximum number of duplicates that name the line of their first declaration, which takes a pass over its file.
 const LOCATED_DUPLICATES_MAX: usize = 20;
+
+/// Description of a local cluster.
+#[derive(Clone, Debug)]
+pub struct DevSection {
+    /// Position of the section.
+    pub origin: Origin,
+    /// Keys with their values. The elements of a list are joined by commas.
+    pub options: Vec<(&'static str, String)>,
+    /// Broker properties with their values.
+    pub settings: Vec<(String, String)>,
+}
 
 /// Content of files.
 #[derive(Clone, Debug, Default)]
