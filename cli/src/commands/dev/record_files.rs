@@ -1,6 +1,7 @@
 //! Checks the files of the section `records` without a cluster, so that a mistake is reported before anything changes.
 
 use std::collections::BTreeMap;
+use std::io::ErrorKind;
 use std::sync::Arc;
 
 use kr_ops::apply::positions::{at, file_error};
@@ -19,12 +20,22 @@ pub(super) async fn check(loaded: &Loaded) -> Result<(), CliError> {
     let files = &loaded.manifest.records;
     let schemas = if files.is_empty() { BTreeMap::new() } else { schemas::parsed(loaded) };
     for (records, origin) in files.iter().zip(&loaded.record_origins) {
-        if let Err(error) = std::fs::metadata(&records.path) {
+        let is_directory = std::fs::metadata(&records.path).map(|found| found.is_dir());
+        if let Some(error) = is_directory.map_or_else(Some, |is| is.then(|| ErrorKind::IsADirectory.into())) {
             let message = format!("cannot read {}: {error}", records.path.display());
             return Err(file_error(origin.key("file").error(message)));
         }
 
         let recipe = recipe(records, origin)?;
+        let needs_registry = |field| {
+            let subject = format!("{}-{field}", records.topic);
+            !schemas.contains_key(&subject)
+                && loaded.manifest.schemas.iter().any(|declared| declared.contains_key(&subject))
+        };
+        if RecordField::BOTH.into_iter().any(needs_registry) {
+            continue;
+        }
+
         let encoder = encoder(&records.topic, &schemas).await?;
         if recipe.is_json || recipe.key_field.is_some() || encoder.is_some() {
             let encodes_values = schemas.contains_key(&format!("{}-value", records.topic));

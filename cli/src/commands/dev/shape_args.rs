@@ -150,6 +150,7 @@ impl ShapeArgs {
     pub(super) fn add_files(&mut self, files: Option<&ClusterFiles>) -> Result<(), CliError> {
         let Some(files) = files else { return Ok(()) };
         self.of_files.clone_from(&files.declared);
+        files.require_topics_of_test_data(&self.topics)?;
 
         if files.has_schemas() {
             if self.declarable.registry.choice() == Some(RegistryChoice::Off) {
@@ -157,21 +158,16 @@ impl ShapeArgs {
                     CliError::usage("the section schemas needs a registry").hint("omit --no-schema-registry")
                 );
             }
-            self.options_of_files().registry.turn_on();
+            self.of_files.as_mut().map_or(&mut self.declarable, |file| &mut file.options).registry.turn_on();
         }
 
         // Otherwise test data would stop loading, or vanish, once it is a week old.
         let given = set_option::of_node(&Vec::from_iter(self.properties().cloned()), None);
         if files.needs_endless_retention() && !has_setting(&given, RETENTION) {
             let endless = Property { node: None, key: RETENTION.to_owned(), value: "-1".to_owned() };
-            self.options_of_files().set.push(endless);
+            self.declarable.set.push(endless);
         }
         Ok(())
-    }
-
-    /// Returns the section `dev`, or the command line if the files have none.
-    fn options_of_files(&mut self) -> &mut DeclarableArgs {
-        self.of_files.as_mut().map_or(&mut self.declarable, |file| &mut file.options)
     }
 
     /// Returns the properties of the files, and then those of the command line.

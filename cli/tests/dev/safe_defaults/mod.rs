@@ -1,19 +1,23 @@
 //! Runs ordinary lines that could lose data or reach the wrong cluster, as a script would. `cases.txt` has the lines.
 
-use super::User;
+use std::cell::LazyCell;
+
 use super::findings::{entries, shell};
+use super::{User, lasting_port};
 
 fn play(scene: &str) {
     play_scene(include_str!("cases.txt"), scene);
 }
 
-/// Runs the lines of a scene, and compares their exit codes.
+/// Runs the lines of a scene, and compares their exit codes. `LASTING_PORT` stands for the port of a cluster that starts again.
 pub(super) fn play_scene(cases: &'static str, scene: &str) {
     let user = User::new();
     let lines = Vec::from_iter(entries(cases, scene));
     assert!(!lines.is_empty(), "there is no scene {scene}");
 
+    let port = LazyCell::new(lasting_port);
     for (code, line) in lines {
+        let line = if line.contains("LASTING_PORT") { &line.replace("LASTING_PORT", &port) } else { line };
         let output = shell(&user, line);
         assert_eq!(output.status.code(), Some(code.parse().unwrap()), "{line}: {output:?}");
     }

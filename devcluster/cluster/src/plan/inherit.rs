@@ -55,8 +55,11 @@ pub(crate) fn inheriting(spec: &Spec, state: &State) -> Spec {
     if let (None | Some(RegistryChoice::On), Some(port)) = (spec.registry, state.registry_port)
         && keeps(DeclaredOption::SchemaRegistry)
     {
-        new.registry =
-            Some(if keeps_ports && port != 0 { RegistryChoice::OnPort(port) } else { RegistryChoice::On });
+        new.registry = Some(if !state.is_relocated && port != 0 && spec.port != Some(0) {
+            RegistryChoice::OnPort(port)
+        } else {
+            RegistryChoice::On
+        });
     }
 
     new.properties = kept_properties(spec, state);
@@ -157,6 +160,8 @@ mod tests {
         });
 
         assert_eq!(created(&inheriting(&Spec::named("dev"), &earlier)), earlier);
+        let with_port = inheriting(&Spec { port: Some(7000), ..Spec::named("dev") }, &earlier);
+        assert_eq!(with_port.registry, Some(RegistryChoice::OnPort(8082)));
     }
 
     #[test]

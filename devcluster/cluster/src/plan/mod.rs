@@ -19,6 +19,7 @@ use kr_node::{Listeners, Profile, Roles, Seed};
 use crate::plan::error::PlanError;
 use crate::plan::node_ids::{check_count, listed, next_id};
 use crate::plan::running::differing_first_option;
+use crate::spec::declared::has_setting;
 use crate::spec::secure_mode::{SecureMode, describe_mode};
 use crate::spec::secure_properties::planned_properties;
 use crate::spec::{Layout, MAX_NODES, Spec, is_valid_name};
@@ -337,9 +338,10 @@ fn plan_existing(spec: &Spec, observed: &State, taken: &BTreeSet<u16>) -> Result
     state.nodes = Vec::new();
     state.log_dirs = log_dirs;
     state.profile = spec.profile.unwrap_or(state.profile);
+    state.properties.retain(|name, _| !has_setting(&spec.properties, name));
     state.properties.extend(spec.properties.clone());
     if let Some(declared) = &mut state.declared {
-        declared.settings.retain(|name| !spec.properties.contains_key(name));
+        declared.settings.retain(|name| !has_setting(&spec.properties, name));
     }
     Ok(Plan { state, nodes, more_listeners: Vec::new() })
 }

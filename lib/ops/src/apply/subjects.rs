@@ -1,6 +1,5 @@
 //! Compares the schemas of files or of a saved plan with a registry. No version and no subject is ever removed.
 
-use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use kr_registry::{Deleted, Error, ErrorKind, Registry, Version};
@@ -14,7 +13,6 @@ use crate::report::Failure;
 
 /// Adds the changes of the registry to a plan. Returns the failures of the subjects that could not be compared.
 pub(super) async fn plan(registry: &Registry, loaded: &Loaded, plan: &mut ChangePlan) -> Vec<Failure> {
-    let loaded = &*without_pins_of_new_subjects(registry, loaded).await;
     let of_registry = match read_references(registry, loaded).await {
         Ok(referenced) => referenced,
         Err(failure) => return located(vec![*failure], loaded),
@@ -70,24 +68,6 @@ pub(super) async fn due<'a>(
 
 fn failure(subject: &str, error: &Error) -> (Object, Failure) {
     (Object::Subject(subject.to_owned()), Failure::of_service(subject, error))
-}
-
-/// Takes version 1 of a subject that the files will create as their schema.
-async fn without_pins_of_new_subjects<'a>(registry: &Registry, loaded: &'a Loaded) -> Cow<'a, Loaded> {
-    let Some(declared) = &loaded.manifest.schemas else { return Cow::Borrowed(loaded) };
-    let is_first = |to: &SchemaReference| to.version == Some(1) && declared.contains_key(&to.subject);
-    let pinned = declared.values().flat_map(|schema| &schema.references).filter(|to| is_first(to));
-
-    let mut unpinned = Cow::Borrowed(loaded);
-    for subject in BTreeSet::from_iter(pinned.map(|to| &to.subject)) {
-        // The reading of the reference reports an error.
-        if registry.versions(subject, Deleted::Included).await.is_ok_and(|versions| versions.is_empty()) {
-            let schemas = unpinned.to_mut().manifest.schemas.iter_mut().flat_map(BTreeMap::values_mut);
-            let references = schemas.flat_map(|schema| &mut schema.references);
-            references.filter(|to| to.subject == *subject && is_first(to)).for_each(|to| to.version = None);
-        }
-    }
-    unpinned
 }
 
 /// Reads the referenced schemas that the files do not declare.

@@ -48,7 +48,7 @@ impl ClusterFiles {
         let (dir, _) = existing(context, &ready.name)?;
         let earlier = self.earlier.take();
         let mut signals = take_signals()?;
-        let outcome = unless_interrupted(signals.next(), self.apply(&dir, Some(spec), context)).await;
+        let mut outcome = unless_interrupted(signals.next(), self.apply(&dir, Some(spec), context)).await;
 
         if outcome.is_err() && !ready.already_running {
             if let Some(cluster) = own {
@@ -56,7 +56,14 @@ impl ClusterFiles {
             } else if remote(&dir, context).down().await.is_ok() {
                 wait_until_gone(&dir, &ready.name).await?;
             }
-            earlier.iter().try_for_each(|earlier| dir.restore_state(earlier)).map_err(up_error)?;
+            if let Some(earlier) = &earlier {
+                dir.restore_state(earlier).map_err(up_error)?;
+                let hint = format!(
+                    "the cluster is stopped; start it without the files with `kr dev up -d --name {}`",
+                    ready.name
+                );
+                outcome = outcome.map_err(|error| error.hint(hint));
+            }
         }
         ready.update_nodes(&outcome?);
         ready.users = SecurityDir::of(&dir).users().map_err(up_error)?;

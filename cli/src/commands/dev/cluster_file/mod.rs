@@ -8,7 +8,9 @@ mod logins;
 use std::path::{Path, PathBuf};
 
 use kr_copy::archive::is_archive;
-use kr_devcluster::{State, has_setting};
+use kr_devcluster::{State, TopicSpec, has_setting};
+use kr_kafka::topic_name::system_owner;
+use kr_ops::apply::positions::file_error;
 use kr_ops::manifest::{Loaded, Manifest, check};
 use kr_ops::passwords::{PasswordSource, Passwords};
 
@@ -144,6 +146,8 @@ impl ClusterFiles {
                 let message = format!("cluster \"{name}\" belongs to {}", file.display());
                 return Err(CliError::new(Kind::Refused, message)
                     .hint(format!("give this project a name of its own with `dev: {{name: NAME}}`, or take the cluster with --name {name}")));
+            } else if self.declared.is_some() {
+                context.note(format!("cluster \"{name}\" was last started from {}", file.display()));
             }
         }
 
@@ -163,16 +167,36 @@ impl ClusterFiles {
         self.loaded.manifest.has_schemas()
     }
 
+    /// Fails if a new cluster with the topics of the files and these others would lack one that has records or offsets.
+    pub(super) fn require_topics_of_test_data(&self, others: &[TopicSpec]) -> Result<(), CliError> {
+        if !self.is_new || !self.archives.is_empty() {
+            return Ok(());
+        }
+
+        let Manifest { topics, records, offsets, .. } = &self.loaded.manifest;
+        let exists = |name: &String| {
+            topics.as_ref().is_some_and(|topics| topics.contains_key(name))
+                || others.iter().any(|other| other.name == *name)
+                || system_owner(name).is_some()
+        };
+        let names =
+            records.iter().map(|records| &records.topic).chain(offsets.iter().map(|offset| &offset.topic));
+        let origins = self.loaded.record_origins.iter().chain(&self.loaded.offset_origins);
+        let Some((name, origin)) = names.zip(origins).find(|(name, _)| !exists(name)) else { return Ok(()) };
+        Err(file_error(
+            origin.key("topic").error(format!("there is no topic \"{name}\"")).hint("list it under topics"),
+        ))
+    }
+
     /// Returns true if this real path is one of the files, or is in one of the folders.
     fn has_file(&self, file: &Path) -> bool {
         self.paths.iter().any(|path| path.canonicalize().is_ok_and(|path| file.starts_with(path)))
     }
 
-    /// Returns true if the cluster gets records with their own timestamps, which may be older than the default retention. Only
-    /// a section `dev` changes the settings of an existing cluster.
+    /// Returns true if a new cluster gets records with their own timestamps, which may be older than the default retention.
     pub(super) fn needs_endless_retention(&self) -> bool {
         let has_timestamps =
             !self.archives.is_empty() || self.loaded.manifest.records.iter().any(|records| records.is_json);
-        has_timestamps && !self.has_own_retention && (self.is_new || self.declared.is_some())
+        has_timestamps && !self.has_own_retention && self.is_new
     }
 }
