@@ -1,7 +1,8 @@
 //! Checks the files of the section `records` without a cluster, so that a mistake is reported before anything changes.
 
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
+use std::io;
+use std::path::Path;
 use std::sync::Arc;
 
 use kr_ops::apply::positions::{at, file_error};
@@ -20,8 +21,7 @@ pub(super) async fn check(loaded: &Loaded) -> Result<(), CliError> {
     let files = &loaded.manifest.records;
     let schemas = if files.is_empty() { BTreeMap::new() } else { schemas::parsed(loaded) };
     for (records, origin) in files.iter().zip(&loaded.record_origins) {
-        let is_directory = std::fs::metadata(&records.path).map(|found| found.is_dir());
-        if let Some(error) = is_directory.map_or_else(Some, |is| is.then(|| ErrorKind::IsADirectory.into())) {
+        if let Err(error) = require_file(&records.path) {
             let message = format!("cannot read {}: {error}", records.path.display());
             return Err(file_error(origin.key("file").error(message)));
         }
@@ -45,6 +45,10 @@ pub(super) async fn check(loaded: &Loaded) -> Result<(), CliError> {
         }
     }
     Ok(())
+}
+
+fn require_file(path: &Path) -> io::Result<()> {
+    if std::fs::metadata(path)?.is_dir() { Err(io::ErrorKind::IsADirectory.into()) } else { Ok(()) }
 }
 
 fn recipe(records: &RecordFile, origin: &Origin) -> Result<Recipe, CliError> {

@@ -152,7 +152,7 @@ impl ShapeArgs {
         self.of_files.clone_from(&files.declared);
         files.require_topics_of_test_data(&self.topics)?;
 
-        if files.has_schemas() {
+        if files.manifest().has_schemas() {
             if self.declarable.registry.choice() == Some(RegistryChoice::Off) {
                 return Err(
                     CliError::usage("the section schemas needs a registry").hint("omit --no-schema-registry")

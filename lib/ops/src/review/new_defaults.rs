@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use kr_client::Client;
 use kr_client::admin::{ConfigEdit, ConfigSource, ConfigSynonym, ConfigTarget};
-use kr_kafka::configs::{TOPIC_KEYS, broker_key};
+use kr_kafka::configs::{broker_key, topic_key};
 use kr_kafka::topic_name::{SCHEMAS, is_internal};
 
 use super::{Reviewed, read};
@@ -80,7 +80,7 @@ async fn inherited_changes(
 
 /// Returns the value that brokers with these properties give to a config of topics.
 fn default_of(key: &str, properties: &BTreeMap<String, String>) -> Option<String> {
-    let known = TOPIC_KEYS.iter().find(|known| known.name == key)?;
+    let known = topic_key(key)?;
     match known.synonyms.iter().find_map(|name| properties.get_key_value(*name)) {
         Some((name, value)) => in_units_of(
             key,

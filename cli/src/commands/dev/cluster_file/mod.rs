@@ -163,11 +163,7 @@ impl ClusterFiles {
         &self.loaded.manifest
     }
 
-    pub(super) fn has_schemas(&self) -> bool {
-        self.loaded.manifest.has_schemas()
-    }
-
-    /// Fails if a new cluster with the topics of the files and these others would lack one that has records or offsets.
+    /// Fails if the test data of a new cluster names a topic that is neither in the files nor in `others`.
     pub(super) fn require_topics_of_test_data(&self, others: &[TopicSpec]) -> Result<(), CliError> {
         if !self.is_new || !self.archives.is_empty() {
             return Ok(());
@@ -197,6 +193,6 @@ impl ClusterFiles {
     pub(super) fn needs_endless_retention(&self) -> bool {
         let has_timestamps =
             !self.archives.is_empty() || self.loaded.manifest.records.iter().any(|records| records.is_json);
-        has_timestamps && !self.has_own_retention && self.is_new
+        self.is_new && has_timestamps && !self.has_own_retention
     }
 }
